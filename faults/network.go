@@ -48,9 +48,12 @@ func message(x hit, what sim.Ruling) {
 func reset(x hit) {
 	process, server := x.Target, x.Peer
 	at := x.fault(process, server, "")
-	why := "had no connection"
-	if x.ResetConns(process, server) > 0 {
-		why = "lost its connection"
+	resetAll, why := x.ResetConns, "lost its connection"
+	if x.Mode == fault.ClientEnd {
+		resetAll, why = x.ResetClientEnds, "lost its end of the connection"
+	}
+	if resetAll(process, server) == 0 {
+		why = "had no connection"
 	}
 	x.explain(at, why)
 }

@@ -150,16 +150,28 @@ func (w *World) reaches(from, to *Machine) bool {
 // ResetConns resets the connections of a process to a server: at both ends at
 // once, what is under way on them is lost. It returns how many there were.
 func (w *World) ResetConns(process, server string) int {
-	m, n := w.Machine(process), 0
-	for _, c := range slices.Clone(m.conns) {
-		if c.server.m.name != server || c.cut {
-			continue
-		}
-		n++
+	m := w.Machine(process)
+	conns := m.connsTo(server)
+	for _, c := range conns {
 		m.closed(c)
 		w.schedule(w.Now(), event{kind: evClosed, to: c.server.m, from: m, body: c})
 	}
-	return n
+	return len(conns)
+}
+
+// ResetClientEnds is [World.ResetConns] at the process's end only, as by a proxy. The server
+// still gets what [Process.Write] has sent, and then sees the connection close.
+func (w *World) ResetClientEnds(process, server string) int {
+	m := w.Machine(process)
+	conns := m.connsTo(server)
+	for _, c := range conns {
+		m.hangUp(c)
+	}
+	return len(conns)
+}
+
+func (m *Machine) connsTo(server string) []*Conn {
+	return slices.DeleteFunc(slices.Clone(m.conns), func(c *Conn) bool { return c.server.m.name != server || c.cut })
 }
 
 // accept lets a request in on the connection, if that stands.

@@ -43,6 +43,9 @@ const (
 	// Shutdown is a planned stop, of which the server tells its clients.
 	Shutdown Mode = "shutdown"
 
+	// ClientEnd is a reset of which the server learns only after what is under way.
+	ClientEnd Mode = "client"
+
 	AsPID1  Mode = "pid1"
 	Loading Mode = "loading"
 	// Internal is the status 500 of an HTTP host.

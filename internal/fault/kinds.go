@@ -119,8 +119,8 @@ var declarations = [...]declaration{
 	},
 	KindReset: {
 		name:     "reset",
-		operands: []operand{target("PROCESS", "a process such as c1"), peer("SERVER", "a server such as db")},
-		effect:   "reset the process's connections to the server",
+		operands: []operand{target("PROCESS", "a process such as c1"), peer("SERVER", "a server such as db"), optionalMode(ClientEnd)},
+		effect:   "reset the process's connections to the server (client: only at its end, so what a user program has sent still arrives)",
 	},
 	KindSigterm: {
 		name:     "sigterm",
@@ -238,6 +238,11 @@ func Drop(from, to string) Action { return Action{Kind: KindDrop, Target: from, 
 // Reset resets a process's connections to a server.
 func Reset(process, server string) Action {
 	return Action{Kind: KindReset, Target: process, Peer: server}
+}
+
+// ResetClientEnd is [Reset] at the process's end only.
+func ResetClientEnd(process, server string) Action {
+	return Action{Kind: KindReset, Target: process, Peer: server, Mode: ClientEnd}
 }
 
 // Sigterm asks a user program to terminate.

@@ -115,6 +115,9 @@ func faultEntries(r *runner.Run) []entry {
 		if what, isNamed := statementErrors[action.Mode]; isNamed {
 			text = action.Head() + ": the next statement " + what
 		}
+		if action.Mode == fault.ClientEnd {
+			text = fault.Reset(action.Target, action.Peer).String() + ": the server goes on with what it was sent"
+		}
 		if action.Mode == fault.Denied {
 			text = action.Head() + ": the next request gets error 403"
 		}
@@ -159,7 +162,7 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			o := r.Trace().OperationOf(q)
 			named = named || o != nil && o.IsRound
 		}
-		if q != v.Request && q != v.Related && q.HeldBack+q.SentLate == 0 &&
+		if q != v.Request && q != v.Related && q.HeldBack+q.SentLate == 0 && !r.OutlivesConnection(q) &&
 			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite[q]) {
 			continue
 		}
@@ -170,6 +173,8 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 		at, shape := q.Executed, q.Shape
 		if !at.Before(v.Until.Next()) {
 			at, outcome = q.Sent, "no reply"
+		} else if r.OutlivesConnection(q) {
+			outcome += " (from before the reset)"
 		} else if q.Abandoned.Happened() {
 			outcome += " (reply lost)"
 		}

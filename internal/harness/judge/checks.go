@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/history"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
@@ -63,6 +64,14 @@ func (run *Run) WhyUnchecked(check *evidence.Process) string {
 func (run *Run) failsCheck(q *evidence.Request) bool {
 	readsThere := func(other *evidence.Request) bool { return other.Server == q.Server && len(other.Effects) > 0 }
 	return q.Abandoned.Happened() && !(q.Abandoned.At == q.Sent.At && slices.ContainsFunc(run.CheckRequests, readsThere))
+}
+
+// OutlivesConnection reports whether a request takes effect after a reset has reached only its sender.
+func (run *Run) OutlivesConnection(q *evidence.Request) bool {
+	return !run.onlyFaults(func(e history.Event, a fault.Action) bool {
+		resetsSender := a.Mode == fault.ClientEnd && a.Target == q.Client && a.Peer == q.Server
+		return !resetsSender || e.At <= q.Sent.At || q.Executed.At < e.At
+	})
 }
 
 // losesCheckedData reports whether a fault may have destroyed what the checks have read, whatever the program does.

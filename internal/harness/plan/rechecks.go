@@ -12,7 +12,7 @@ import (
 // A client whose connection breaks during a write may read the data again, to learn whether the write was applied. Without a lock,
 // a rival can come before that recheck: it may replace what the client would recognize, or store the very same value.
 
-// Recheck is a write without a lock, after whose broken connection an operation reads again.
+// Recheck is a write of data, after whose broken connection an operation uses data again.
 type Recheck ErrorPath
 
 func reset(q *evidence.Request) fault.Action { return fault.Reset(q.Client, q.Server) }
@@ -40,44 +40,60 @@ func (t *Planner) recheckedWrite(r *runner.Run) (*evidence.Request, string) {
 		return nil, ""
 	}
 	for _, o := range (caller{}).operations(r.Trace()) {
-		broken, recheck := recheckAmong(r, o.Requests, o.Requests)
-		if recheck == nil {
+		broken := firstBroken(o.Requests)
+		rechecks := func(q *evidence.Request) bool { return broken.Abandoned.Before(q.Sent) && concernsData(r, q) }
+		if broken == nil || !slices.ContainsFunc(o.Requests, rechecks) {
 			continue
 		}
-		if write := t.Solo.FirstLike(broken); write != nil && isUnlockedWrite(t.Solo, write) {
+		if write := t.Solo.FirstLike(broken); write != nil && isFinalWrite(t.Solo, write) {
 			return write, o.Name()
 		}
 	}
 	return nil, ""
 }
 
-func isUnlockedWrite(r *runner.Run, q *evidence.Request) bool {
-	return q.Hold == nil && !r.IsLockRequest(q) && (q.WritesData() && !q.LeavesTransactionOpen || commits(r, q))
+// isFinalWrite reports whether a request makes a change of data visible.
+func isFinalWrite(r *runner.Run, q *evidence.Request) bool {
+	return q.WritesData() && !q.LeavesTransactionOpen || commits(r, q)
 }
 
-// recheckAmong returns the first of some requests that gets no reply, and the first of some others that reads data after it, or nil.
-func recheckAmong(r *runner.Run, all, candidates []*evidence.Request) (broken, recheck *evidence.Request) {
-	i := slices.IndexFunc(all, func(q *evidence.Request) bool { return q.Abandoned.Happened() })
-	if i < 0 {
-		return nil, nil
+func isUnlockedWrite(r *runner.Run, q *evidence.Request) bool {
+	return q.Hold == nil && !r.IsLockRequest(q) && isFinalWrite(r, q)
+}
+
+// firstBroken returns the first of some requests that gets no reply, or nil.
+func firstBroken(requests []*evidence.Request) *evidence.Request {
+	if i := slices.IndexFunc(requests, func(q *evidence.Request) bool { return q.Abandoned.Happened() }); i >= 0 {
+		return requests[i]
 	}
+	return nil
+}
+
+// unlockedRecheck returns the first of some requests that reads data without a lock after one of the run has got no reply, or nil.
+func unlockedRecheck(r *runner.Run, candidates []*evidence.Request) *evidence.Request {
+	broken := firstBroken(r.Requests)
 	for _, q := range candidates {
-		reads := isPlainRead(r, q) && (q.Has(evidence.Read) || len(q.Scans) > 0)
-		if reads && q.Hold == nil && all[i].Abandoned.Before(q.Sent) {
-			return all[i], q
+		if broken != nil && broken.Abandoned.Before(q.Sent) && isPlainRead(r, q) && concernsData(r, q) && q.Hold == nil {
+			return q
 		}
 	}
-	return all[i], nil
+	return nil
 }
 
-// RaceRechecks returns the experiments in which each rival of an operation comes just before its recheck.
+// RaceRechecks returns the experiments in which each rival of an operation comes just before its recheck, and its write just after.
 func (t *Planner) RaceRechecks(rechecks []Recheck) (experiments []Experiment) {
-	for _, c := range rechecks {
+	for i, c := range rechecks {
+		isFirst := !slices.ContainsFunc(rechecks[:i], func(earlier Recheck) bool { return earlier.request == c.request })
 		for _, o := range t.Operations {
-			if write := ErrorPath(c).requestIn(t.Profile, o.Alone); write != nil {
+			write := ErrorPath(c).requestIn(t.Profile, o.Alone)
+			if write != nil && isUnlockedWrite(o.Alone, write) {
 				race := interleaving(func(w *tester) { w.raceRecheck(c, pairing{first: o}, write) })
 				race.Class = c.class
 				experiments = append(experiments, race)
+			}
+			if write != nil && isFirst {
+				late := Experiment{Class: experiment.LostMessage, run: func(w *tester) { w.outrunWrite(c, o.Alone, write) }}
+				experiments = append(experiments, countingAll([]Experiment{late})...)
 			}
 		}
 	}
@@ -101,7 +117,7 @@ func (w *tester) raceRecheck(recheck Recheck, p pairing, write *evidence.Request
 	}
 	p.first.Alone = scene
 	for _, p.second = range w.Operations {
-		_, read := recheckAmong(scene, scene.Requests, conflicting(scene, 0, 0, p.second))
+		read := unlockedRecheck(scene, conflicting(scene, 0, 0, p.second))
 		if read == nil || !p.first.Meets(p.second) {
 			continue
 		}

@@ -3,8 +3,10 @@ package rules
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -23,23 +25,44 @@ server has lost its data is no finding.`,
 	explain: naming(explainBrokenInvariant).or(naming(explainFailedCheck)),
 }
 
-// fixForRetry returns the advice for a run in which a write is applied twice, or "".
-func fixForRetry(run *judge.Run) string {
-	if run.Trace().RepeatedWrite() == nil {
-		return ""
+// afterLastWrite returns the violation of a check. It says if a write whose reply was lost may be the cause.
+func afterLastWrite(run *judge.Run, last *evidence.Request, detail string) *Violation {
+	v := &Violation{Request: last, Detail: detail}
+	if missed := missingPendingWrite(run); missed != nil {
+		v.Related, v.Relation, v.Keys = missed, "the request that is ahead of that write", missed.Keys
+		v.Detail = fmt.Sprintf("A write of %s is still under way when its connection breaks, and takes effect after the next request. %s",
+			missed.Client, detail)
+		v.Fix = "a read cannot show that a write has failed, so give the write a unique ID that the store accepts only once."
+	} else if run.Trace().RepeatedWrite() != nil {
+		v.Fix = "a write whose reply is lost may have taken effect, so give it a unique ID that the store accepts only once."
 	}
-	return "a write whose reply is lost may have taken effect, so give it a unique ID that the store accepts only once."
+	return v
+}
+
+// missingPendingWrite returns the first request for data that begins while a write on a broken connection is under way, or nil.
+func missingPendingWrite(run *judge.Run) *evidence.Request {
+	i := slices.IndexFunc(run.Requests, run.OutlivesConnection)
+	if i < 0 {
+		return nil
+	}
+	write := run.Requests[i]
+	for _, q := range run.Requests[i+1:] {
+		usesData := len(q.Scans) > 0 || len(q.Effects) > 0 && !run.IsLockRequest(q)
+		if q.Client == write.Client && usesData && write.Abandoned.Before(q.Sent) && q.Began().Before(write.Executed) {
+			return q
+		}
+	}
+	return nil
 }
 
 func explainBrokenInvariant(run *judge.Run, b judge.BrokenInvariant) *Violation {
-	return &Violation{Request: b.LastWrite, Fix: fixForRetry(run), Detail: "After the run, this is not true: " + b.Text}
+	return afterLastWrite(run, b.LastWrite, "After the run, this is not true: "+b.Text)
 }
 
 func explainFailedCheck(run *judge.Run, f judge.FailedCheck) *Violation {
-	v := &Violation{Request: f.LastWrite, Fix: fixForRetry(run),
-		Detail: fmt.Sprintf("After the run, %s exits with status %d.", filepath.Base(f.Process.Path), f.Process.Exit.Code)}
+	detail := fmt.Sprintf("After the run, %s exits with status %d.", filepath.Base(f.Process.Path), f.Process.Exit.Code)
 	if len(f.Process.Output) > 0 {
-		v.Detail += " It prints: " + strings.Join(strings.Fields(strings.Join(f.Process.Output, " ")), " ")
+		detail += " It prints: " + strings.Join(strings.Fields(strings.Join(f.Process.Output, " ")), " ")
 	}
-	return v
+	return afterLastWrite(run, f.LastWrite, detail)
 }

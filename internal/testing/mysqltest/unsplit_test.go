@@ -42,6 +42,8 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE VIEW shown AS SELECT * FROM c;
 	CREATE VIEW listed AS SELECT GROUP_CONCAT(id) AS ids FROM parent; CREATE TABLE ledger (narrow float, wide double);
 	CREATE PROCEDURE locks_row() SELECT id FROM parent FOR UPDATE; CREATE PROCEDURE enters() CALL locks_row();
+	CREATE TABLE made (utc datetime DEFAULT (utc_timestamp()), plain datetime DEFAULT now());
+	CREATE PROCEDURE overdue() SELECT count(*) FROM made WHERE utc < now();
 	CREATE PROCEDURE ages() DO now(6) - 30;
 	CREATE PROCEDURE counts() SELECT table_rows FROM information_schema.tables WHERE table_name = 'mails';
 	CREATE TABLE sums (id int PRIMARY KEY, n int); INSERT INTO sums VALUES (1, 0);
@@ -129,6 +131,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"in UTC", "UPDATE jobs SET due = utc_timestamp() + INTERVAL 1 HOUR", byServer, byUTC},
 		{"in UTC", "UPDATE jobs SET due = now() + INTERVAL 1 HOUR", byUTC, byServer},
 		{"in UTC", "UPDATE jobs SET due = now()", "SELECT due < utc_timestamp FROM jobs", "SELECT due < now(), utc_timestamp FROM jobs"},
+		{"in UTC", "INSERT INTO made () VALUES ()", "SELECT utc < now() FROM made", "SELECT plain < now() FROM made"},
+		{"in UTC", "INSERT INTO made () VALUES ()", "CALL overdue()", "SELECT utc < utc_timestamp() FROM made"},
 		{"without INTERVAL", "DO 0", byServer + " - 30", byServer + " - INTERVAL 30 SECOND"},
 		{"without INTERVAL", "DO 0", "SELECT 30 + j.due FROM jobs j", "SELECT 30 + j.state, unix_timestamp(due) + 30 FROM jobs j"},
 		{"without INTERVAL", "DO 0", "CALL ages()", "DO INTERVAL 30 SECOND + now(), unix_timestamp() - 30"},

@@ -20,14 +20,16 @@ const (
 		"FROM information_schema.routines r WHERE routine_schema " + ofUser
 	sideEffectsQuery = "SELECT event_object_table, action_statement FROM information_schema.triggers WHERE trigger_schema " + ofUser +
 		"; SELECT referenced_table_name, concat('`', table_name, '`') FROM information_schema.referential_constraints " +
-		"WHERE concat(update_rule, delete_rule) RLIKE 'CASCADE|SET'"
+		"WHERE concat(update_rule, delete_rule) RLIKE 'CASCADE|SET'" +
+		"; SELECT table_name, concat('SET new.`', column_name, '` = ', column_default) FROM information_schema.columns " +
+		"WHERE column_default RLIKE 'utc_timestamp|convert_tz' AND table_schema " + ofUser
 )
 
 // definitions also returns the input in their bodies that a result would name.
 func (db *instance) definitions(query string) (all []sqldb.Definition, inputs []storedInput, err error) {
 	rows, err := db.observer.query(query)
 	for _, row := range rows {
-		d := sqldb.Definition{Name: strings.ToLower(row[0]), Body: dialect.Split(row[1])}
+		d := sqldb.Definition{Name: strings.ToLower(row[0]), Body: dialect.Split(row[1]), Zoned: dialect.SplitZoned(row[1])}
 		all, inputs = append(all, d), append(inputs, db.inputsOf(d, row[1])...)
 	}
 	return all, inputs, err

@@ -38,7 +38,8 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'trigger', relname, body FROM (
 		SELECT tgrelid, concat(prosrc, ';', proname) FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal
 		UNION ALL SELECT conrelid, pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'c'
-		UNION ALL SELECT adrelid, pg_get_expr(adbin, adrelid) FROM pg_attrdef
+		UNION ALL SELECT adrelid, format('new.%I = %s', attname, pg_get_expr(adbin, adrelid))
+			FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)
 		UNION ALL SELECT ev_class, pg_get_ruledef(oid) FROM pg_rewrite WHERE ev_type <> '1' AND oid >= 16384
 		UNION ALL SELECT polrelid, concat(pg_get_expr(polqual, polrelid), ';', pg_get_expr(polwithcheck, polrelid)) FROM pg_policy
 		) attached (id, body) JOIN pg_class c ON c.oid = ANY (ARRAY[id, pg_partition_root(id)::oid])

@@ -41,6 +41,8 @@ const (
 type Definition struct {
 	Name string
 	Body sqltext.Tokens
+	// Zoned is like [Call.Zoned].
+	Zoned sqltext.Tokens
 }
 
 // LinkChecks tells each table what reads it unseen. Wrappers are the views and routines. Triggers are all that a write
@@ -59,6 +61,7 @@ func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
 			}
 		}
 		t.readers = names[1:]
+		linkClocks(t, wrappers, triggers, readersOf)
 		linkSharers(t, slices.Concat(wrappers, triggers), readersOf)
 		t.readsRunningClock = slices.ContainsFunc(triggers, func(d Definition) bool { return d.Name == t.Name && d.Body.Has(runningClock) })
 	}

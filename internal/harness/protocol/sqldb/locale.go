@@ -2,7 +2,6 @@ package sqldb
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,7 +10,7 @@ import (
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
-// This file finds the comparisons that depend on the collation or the time zone, which are C and UTC here.
+// This file finds the comparisons that depend on the collation, which is C here.
 
 func (c *Call) ranksByCollation(t *tableWrites) bool {
 	return !c.Tokens.Has("collate") && slices.ContainsFunc(t.Columns, func(column string) bool {
@@ -128,86 +127,4 @@ func precedesInAnyLocale(a, b string) bool {
 		}
 	}
 	return true
-}
-
-// localTime matches the end of a quoted timestamp without a zone.
-var localTime = regexp.MustCompile(`-\d\d[ T]\d\d:\d\d:[\d.]+['"]`)
-
-func (t *tableWrites) addLocalTimes(ch change) {
-	for _, column := range t.Columns {
-		if t.Schemaless || ch.Old.text(column) == ch.New.text(column) || !ch.New.hasTime(column) || ch.New.isNumber(column) {
-			continue
-		}
-		storesLocal, sendsLocal := localTime.Match(ch.New[column]), localTime.MatchString(ch.call.identity)
-		byServer := ch.Tokens.SetsByServerClock(column) || !ch.Tokens.Has(column) && !sendsLocal
-		if byServer {
-			t.addServerTime(ch, column, storesLocal)
-		}
-		if byServer && storesLocal {
-			t.add(ch.call, mark{kind: storedServerTime, columns: column})
-		} else if !byServer && (storesLocal || sendsLocal) {
-			t.add(ch.call, mark{kind: storedClientTime, columns: column})
-		}
-	}
-}
-
-func (c *Call) mixesZones(t *tableWrites) bool {
-	return slices.ContainsFunc(t.Columns, func(column string) bool {
-		isCompared := func(stored markKind) bool {
-			return t.hasStored(stored, column) && c.Tokens.Orders(column)
-		}
-		return isCompared(storedClientTime) && c.Tokens.ComparesWithServerClock(column) ||
-			isCompared(storedServerTime) && !c.Tokens.ComparesWithServerClock(column)
-	})
-}
-
-// fixedZone matches the usual names of UTC and of fixed offsets, and no name at all.
-var fixedZone = regexp.MustCompile(`(?i)^(Etc/.*|(UTC|UCT|GMT|Zulu|Universal|<[^>]*>)?[-+\d:]*)$`)
-
-// addServerTime takes a column's default for unconverted.
-func (t *tableWrites) addServerTime(ch change, column string, storesLocal bool) {
-	if ch.call.zoned(ch.Tokens).StoresConvertedTime(column) {
-		t.add(ch.call, mark{kind: storedConverted, columns: column})
-		return
-	}
-	t.add(ch.call, mark{kind: storedUnconverted, columns: column})
-	if storesLocal && !fixedZone.MatchString(ch.call.Zone) {
-		t.add(ch.call, mark{kind: storedSeasonal, columns: column})
-	}
-}
-
-func (c *Call) zoned(statement sqltext.Tokens) sqltext.Tokens {
-	if c.Zoned != nil {
-		return c.Zoned
-	}
-	return statement
-}
-
-func (t *tableWrites) hasStored(kind markKind, column string) bool {
-	return len(t.writers[mark{kind: kind, columns: column}]) > 0
-}
-
-func (c *Call) mixesServerClocks(t *tableWrites) bool {
-	return c.Tokens.UsesServerClock() && slices.ContainsFunc(t.Columns, func(column string) bool {
-		hasConverted, hasUnconverted := t.hasStored(storedConverted, column), t.hasStored(storedUnconverted, column)
-		if !hasConverted && !hasUnconverted {
-			return false
-		}
-		session, converted := c.zoned(c.Tokens).ComparedClocks(column)
-		return session && hasConverted || converted && hasUnconverted
-	})
-}
-
-// comparesSeasonalTime does not trust the session's zone for a lease: a real server has that of its machine by default.
-func (c *Call) comparesSeasonalTime(t *tableWrites) bool {
-	lease := c.server.layoutOf(c, t.Table)
-	return c.Tokens.UsesServerClock() && slices.ContainsFunc(t.Columns, func(column string) bool {
-		isLocal := t.hasStored(storedServerTime, column) && t.hasStored(storedUnconverted, column)
-		timesLease := lease != nil && slices.Contains(lease.Times, column)
-		if !t.hasStored(storedSeasonal, column) && !(isLocal && timesLease) {
-			return false
-		}
-		session, _ := c.zoned(c.Tokens).ComparedClocks(column)
-		return session
-	})
 }

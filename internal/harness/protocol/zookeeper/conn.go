@@ -188,6 +188,9 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 		c.answer(r, xid, op, outcome)
 		return
 	}
+	if c.Client.Option(protocol.LongerVersions) {
+		c.ensemble.zxids.lengthenFor(c.session)
+	}
 	stamper := c.Node
 	if c.Client.Option(leadersStamps) {
 		stamper = cmp.Or(c.Node.Leader(), c.Node)

@@ -1,30 +1,49 @@
 package zookeeper
 
+import "slices"
+
 // leadersStamps is the option with which a change has the leader's time, and a zxid with an epoch.
 const leadersStamps = "zookeeper-leaders-stamps"
 
 // epoch is the unit of a zxid's upper half. No zxid of a real ensemble fits into the lower one.
 const epoch = 1 << 32
 
+// longerZxids are the least numbers of some epochs. Each has a digit more than the last and is less as text, and all fit into a double.
+var longerZxids = []int64{8e9, 7e10, 6e11, 5e12, 4e13, 3e14, 2e15}
+
 // zxids numbers the entries of the log.
 type zxids struct {
-	// highest is the last index that has got a number, and epochFrom the first with an epoch, or 0.
-	highest, epochFrom int64
-	// epochs is the upper half from there on.
-	epochs int64
+	// highest is the last index that has got a number.
+	highest int64
+	epochs  []epochStart
+	// writer is the session for which the last epoch has begun.
+	writer int64
 }
+
+type epochStart struct{ index, number int64 }
 
 // beginEpoch leaves the numbers that a set-up has seen as they are.
 func (z *zxids) beginEpoch(number int64) {
-	if z.epochFrom == 0 {
-		z.epochFrom, z.epochs = z.highest+1, number
+	if z.epochs == nil {
+		z.epochs = []epochStart{{z.highest + 1, number}}
+	}
+}
+
+// lengthenFor begins the next epoch of [longerZxids], unless a session has made the last write too.
+func (z *zxids) lengthenFor(session int64) {
+	current := z.of(z.highest)
+	next := slices.IndexFunc(longerZxids, func(least int64) bool { return least > current })
+	if next >= 0 && session != z.writer {
+		z.writer, z.epochs = session, append(z.epochs, epochStart{z.highest + 1, longerZxids[next]/epoch + 1})
 	}
 }
 
 func (z *zxids) of(index int64) int64 {
 	z.highest = max(z.highest, index)
-	if z.epochFrom == 0 || index < z.epochFrom {
-		return index
+	for _, e := range slices.Backward(z.epochs) {
+		if index >= e.index {
+			return e.number*epoch + index
+		}
 	}
-	return z.epochs*epoch + index
+	return index
 }

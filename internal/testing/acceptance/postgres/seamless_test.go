@@ -26,6 +26,12 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
 		CREATE UNLOGGED SEQUENCE volatile; CREATE UNLOGGED TABLE seen (n int); CREATE TABLE counters (last_value int);
 		CREATE TABLE beats (bare timestamp, zoned timestamptz); INSERT INTO beats DEFAULT VALUES;
+		CREATE TABLE made (utc timestamptz DEFAULT timezone('utc', now()), plain timestamptz DEFAULT now(), touched timestamptz);
+		CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.touched := now() AT TIME ZONE 'utc'; RETURN NEW; END $$;
+		CREATE TRIGGER touch BEFORE INSERT ON made FOR EACH ROW EXECUTE FUNCTION touch();
+		CREATE FUNCTION old_utc() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM made WHERE utc < now()';
+		CREATE FUNCTION old_plain() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM made WHERE plain < now()';
+		CREATE FUNCTION beat() RETURNS void LANGUAGE sql AS $$ UPDATE beats SET zoned = now() AT TIME ZONE 'utc', bare = now() $$;
 		CREATE FUNCTION newest() RETURNS bigint LANGUAGE sql AS 'SELECT last_value FROM events_id_seq';
 		CREATE FUNCTION counted() RETURNS int LANGUAGE sql AS 'SELECT last_value FROM counters'; CREATE VIEW shown AS SELECT newest();
 		CREATE TABLE ledger (id serial PRIMARY KEY, posted timestamptz DEFAULT now());
@@ -143,6 +149,10 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"in UTC", "UPDATE beats SET bare = now()" + inUTC, stale + "bare < now()", stale + "bare < timezone('utc', now())"},
 		{"in UTC", beat + inUTC, stale + "zoned < now()", stale + "bare < now()"},
 		{"in UTC", beat, stale + "zoned < now()" + inUTC, stale + "zoned" + inUTC + " < now()" + inUTC},
+		{"in UTC", "INSERT INTO made DEFAULT VALUES", "SELECT utc < now() FROM made", "SELECT plain < now() FROM made"},
+		{"in UTC", "INSERT INTO made DEFAULT VALUES", "SELECT touched < now() FROM made", "SELECT touched < now()" + inUTC + " FROM made"},
+		{"in UTC", "INSERT INTO made DEFAULT VALUES", "SELECT old_utc()", "SELECT old_plain()"},
+		{"in UTC", "SELECT beat()", stale + "zoned < now()", stale + "bare < now()"},
 		{"daylight", "SET TIME ZONE 'Europe/Berlin'|" + beat, stale + "bare < now()", stale + "zoned < now()"},
 		{"before its lock", "TABLE a", locked + post("now()"), locked + post("clock_timestamp()")},
 		{"before its lock", "TABLE a", first + "UPDATE|" + post("DEFAULT"), "SELECT pg_advisory_lock(1)|BEGIN|" + post("DEFAULT")},

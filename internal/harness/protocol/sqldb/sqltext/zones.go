@@ -14,6 +14,18 @@ func (t Tokens) StoresConvertedTime(column string) bool {
 	return conversions > 0
 }
 
+// FillsWithConvertedTime is [Tokens.StoresConvertedTime] for a trigger, which assigns to NEW.
+func (t Tokens) FillsWithConvertedTime(column string) bool {
+	for i := range t {
+		if rest := t[i:]; len(rest) > 3 && slices.Equal(rest[:3], Tokens{"new", ".", column}) && rest[3:4].Has(":", "=") {
+			if conversions, _ := rest.until(",", "then").countClocks(); conversions > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // ComparedClocks reports which of the two times a condition or a result combines with a column.
 func (t Tokens) ComparedClocks(column string) (session, converted bool) {
 	expressions := t.conditions(column)
