@@ -137,7 +137,7 @@ func (p *Process) Read(c *Conn) (any, error) {
 		err := ErrReset
 		if c.stream.timedOut {
 			err = ErrTimeout
-		} else if c.state == connNew {
+		} else if c.state == connNew && !c.stream.graceful { // What a graceful end has sent may still arrive.
 			err = ErrRefused
 		}
 		return nil, fmt.Errorf("%s: %w", c.server.Name(), err)

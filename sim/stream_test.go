@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +92,27 @@ func TestPieces(t *testing.T) {
 	}
 }
 
+func TestResetOfTheClientsEndLetsItsPiecesArrive(t *testing.T) {
+	t.Parallel()
+	for want, reset := range map[int]func(*sim.World, string, string) int{0: (*sim.World).ResetConns, 1: (*sim.World).ResetClientEnds} {
+		handler := &hangsUp{}
+		got := play(t, sim.Config{Latency: sim.Every(10 * ms)}, func(w *sim.World, d *diary) {
+			db := w.Server("db", handler)
+			w.At(ms, func() { require.Equal(t, 1, reset(w, "c1", "db")) })
+			w.Go("c1", func(p *sim.Process) {
+				conn := p.Dial(db)
+				require.NoError(t, p.Write(conn, "a"))
+				p.Poll(conn.Readable, 100*ms)
+				_, err := p.Read(conn)
+				d.note("%v", errors.Unwrap(err))
+				p.Sleep(100 * ms)
+			})
+		})
+		require.Equal(t, want, handler.served)
+		require.Equal(t, []string{[]string{"1ms connection refused", "1ms connection reset"}[want]}, got)
+	}
+}
+
 // TestPiecesEnd: who reads learns that a connection has ended, though it asks nothing, where a
 // kernel tells it; else with the next thing that it writes. c1 writes at 0 and at 100 ms.
 func TestPiecesEnd(t *testing.T) {
@@ -135,9 +157,13 @@ func TestPiecesEnd(t *testing.T) {
 }
 
 // hangsUp answers nothing, and closes each connection after a while; 0 for never.
-type hangsUp struct{ after time.Duration }
+type hangsUp struct {
+	after  time.Duration
+	served int
+}
 
 func (h *hangsUp) Serve(s *sim.Server, r sim.Request) {
+	h.served++
 	if h.after > 0 {
 		s.World().In(h.after, r.Conn().Close)
 	}

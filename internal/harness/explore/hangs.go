@@ -13,28 +13,16 @@ import (
 
 // hangs reports whether a run leaves a copy waiting for ever that exits when it is alone. If that stays unknown, it adds a gap.
 func (w *worker) hangs(r *runner.Run) bool {
-	if w.Solo == nil || !w.Solo.Processes[0].Ended.Happened() {
-		return false
-	}
-	solo := w.Solo.Processes[0]
-	waiting := slices.DeleteFunc(slices.Clone(r.Processes), func(p *evidence.Process) bool {
-		return p.Program != solo.Program || p.Ended.Happened()
-	})
+	waiting := w.idleCopies(r)
 	if r.Quiet || len(waiting) == 0 {
 		return len(waiting) > 0
 	}
 	// A driver's heartbeats keep a run from getting quiet, so it takes a longer one to tell a hang from a back-off.
-	life := solo.Ended.At - w.Solo.Case.Starts[0]
-	waiting = slices.DeleteFunc(waiting, func(p *evidence.Process) bool {
-		return r.End-lastActivity(r, p.Name) <= life && !isSilentSinceFailure(r, p.Name)
-	})
-	if len(waiting) == 0 || !r.IsWhole() || r.Case.Lull.Length() > 0 || r.Case.Aftermath != nil {
+	longer := w.continued(r)
+	if longer == nil {
 		return false
 	}
-	c := r.Case
-	c.Horizon, c.Checked = r.End+life+judge.MaxFollow(w.Lease), false
-	longer := w.Observe(c, w.EventLimit())
-	remains := slices.ContainsFunc(waiting, func(p *evidence.Process) bool { return !longer.Exited(p.Name).Happened() })
+	remains := slices.ContainsFunc(waiting, func(client string) bool { return !longer.Exited(client).Happened() })
 	if remains && (longer.Err != nil || longer.Unfinished) {
 		class := cmp.Or(w.result.Class, experiment.Contention)
 		w.result.AddGap(runner.Gap{What: "whether an idle copy ever exits", Reason: "the run with a long wait has not finished",
@@ -42,6 +30,71 @@ func (w *worker) hangs(r *runner.Run) bool {
 		return false
 	}
 	return remains
+}
+
+// idleCopies returns those that exit when they are alone, and that show no sign of life at the end of a run.
+func (w *worker) idleCopies(r *runner.Run) (clients []string) {
+	life := w.soloLife()
+	for _, p := range r.Processes {
+		if life == 0 || p.Program != w.Solo.Processes[0].Program || p.Ended.Happened() {
+			continue
+		}
+		if r.Quiet || r.End-lastActivity(r, p.Name) > life || isSilentSinceFailure(r, p.Name) {
+			clients = append(clients, p.Name)
+		}
+	}
+	return clients
+}
+
+// soloLife returns how long a copy takes when it is alone, or 0 if it does not exit.
+func (w *worker) soloLife() time.Duration {
+	if w.Solo == nil || !w.Solo.Processes[0].Ended.Happened() {
+		return 0
+	}
+	return max(w.Solo.Processes[0].Ended.At-w.Solo.Case.Starts[0], time.Nanosecond)
+}
+
+// continued returns an unjudged repeat of a run that outlasts any usual back-off, or nil if there can be none.
+func (w *worker) continued(r *runner.Run) *runner.Run {
+	if !r.IsWhole() || r.Case.Lull.Length() > 0 || r.Case.Aftermath != nil {
+		return nil
+	}
+	if w.longer[r] == nil {
+		c := r.Case
+		c.Horizon, c.Checked = r.End+w.soloLife()+judge.MaxFollow(w.Lease), false
+		w.longer[r] = w.Observe(c, w.EventLimit())
+	}
+	return w.longer[r]
+}
+
+// awaitBackOff has a longer run judged if this one has ended while a client was waiting to retry, and that client then writes data.
+func (w *worker) awaitBackOff(r *runner.Run) {
+	if r.Buggy || r.Quiet || r.Faultless() {
+		return
+	}
+	waiting := w.idleCopies(r)
+	for _, x := range r.Exchanges {
+		if !x.Answered.Happened() && !r.Exited(x.Client).Happened() {
+			waiting = append(waiting, x.Client)
+		}
+	}
+	waiting = slices.DeleteFunc(waiting, func(client string) bool {
+		return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+			return q.Client == client && len(q.Keys)+len(q.Effects) > 0 && (q.Injected || q.Abandoned.Happened())
+		})
+	})
+	if len(waiting) == 0 || w.continued(r) == nil {
+		return
+	}
+	c, longer := r.Case, w.continued(r)
+	for _, q := range longer.Requests {
+		if q.Sent.At > r.End && slices.Contains(waiting, q.Client) && q.WritesData() && !longer.Spec.IsUnasked(q) {
+			c.Horizon = q.Sent.At + w.Tail
+		}
+	}
+	if c.Horizon != r.Case.Horizon {
+		w.Try(c).Contended = r.Contended
+	}
 }
 
 // isSilentSinceFailure reports whether a fault has hit the last request of a client for a key. Its run may end too soon to show more.

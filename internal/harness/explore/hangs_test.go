@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -103,5 +107,40 @@ func TestLongLifeDoesNotHideAHang(t *testing.T) {
 		require.Equal(t, hangs, o.fault(t, "server-error").Hung, "after %v", wait)
 		brief, _ := o.brief(t)
 		require.Equal(t, hangs, strings.Contains(brief, "wait for ever"))
+	}
+}
+
+func TestRetryAfterALongBackOffIsJudged(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	checked := func(target *runner.Target) {
+		target.Checks = []process.Program{{Path: "verify", Runtime: guesttest.Program(func(p proc) {
+			if p.Redis("HGET", "ledger", "c1") == "20" {
+				p.Exit(guest.Exit{Code: 1})
+			}
+		})}}
+	}
+	for command, want := range map[string][]string{"HINCRBY": {"breaks-invariant"}, "HSETNX": nil} {
+		book := func(p proc, entry string) {
+			if p.Redis(command, "ledger", entry, 10) == guesttest.Failed {
+				p.Sleep(5 * time.Minute)
+				p.Redis(command, "ledger", entry, 10)
+			}
+		}
+		job := testWith(t, experiment.Everyday, func(p proc) { book(p, p.Name()) }, checked)
+		require.Equal(t, want, job.rules(rules.Error), command)
+
+		service := testWith(t, experiment.Everyday, func(p proc) {
+			requests := 0
+			p.Serve(":80", func(request string) int {
+				if request != "POST /entries" {
+					return http.StatusNotFound
+				}
+				requests++
+				book(p, p.Name()+strings.Repeat("+", requests-1))
+				return http.StatusOK
+			})
+		}, requesting("POST /entries"), checked)
+		require.Equal(t, want, service.rules(rules.Error), command)
 	}
 }

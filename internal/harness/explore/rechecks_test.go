@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -16,6 +17,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
@@ -106,4 +108,57 @@ func TestRequestGetsARivalBeforeItsRecheck(t *testing.T) {
 	}
 	o := testWith(t, experiment.Everyday, service, setUpBy(func(p proc) { p.Redis("SET", "next", 0) }), requesting("POST /invoices"))
 	require.Contains(t, o.fault(t, "reset").Assumptions, noRivalBeforeRecheck)
+}
+
+const readShowsWrite = "a read shows whether a lost write was applied"
+
+// booksOnce adds an entry to a ledger. After a broken connection it waits, looks for that entry, and adds it if it is missing.
+func booksOnce(wait time.Duration, add func(p proc) string) func(proc) {
+	return func(p proc) {
+		if add(p) != guesttest.Failed {
+			return
+		}
+		p.Sleep(wait)
+		if found := p.Redis("HEXISTS", "ledger", p.Name()); found == "0" {
+			add(p)
+		}
+	}
+}
+
+// PostgreSQL 18 and MongoDB 8.0 applied each such write twice when it had to wait for a row or a document.
+func TestWriteThatOutlivesItsConnectionIsMissedByARecheck(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	plain := func(p proc) string { return p.Redis("HINCRBY", "ledger", p.Name(), 10) }
+	guarded := func(p proc) string { return p.Redis("HSETNX", "ledger", p.Name(), 10) }
+	checked := func(target *runner.Target) {
+		target.Checks = []process.Program{{Path: "verify", Runtime: guesttest.Program(func(p proc) {
+			if p.Redis("HGET", "ledger", "c1") == "20" {
+				p.Exit(guest.Exit{Code: 1})
+			}
+		})}}
+	}
+	for name, around := range map[string]func(work func(proc)) func(proc){
+		"without a lock": func(work func(proc)) func(proc) { return work },
+		"under a lock":   func(work func(proc)) func(proc) { return recipe.Job{Work: work}.Run },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := testWith(t, experiment.Everyday, around(booksOnce(time.Second, plain)), checked)
+			require.Equal(t, []string{"breaks-invariant"}, o.rules(rules.Error))
+			require.Contains(t, o.text, "HEXISTS ledger c1 -> 0")
+			require.Contains(t, o.text, "HINCRBY ledger c1 10 -> 20 (from before the reset)")
+
+			unchecked := testWith(t, experiment.Everyday, around(booksOnce(time.Second, plain)))
+			require.Equal(t, testreport.Pass, unchecked.Status)
+			require.Contains(t, unchecked.fault(t, "reset").Assumptions, readShowsWrite)
+
+			control := testWith(t, experiment.Everyday, around(booksOnce(time.Second, guarded)), checked)
+			require.Equal(t, testreport.Pass, control.Status)
+			require.NotContains(t, control.text, readShowsWrite)
+		})
+	}
+	patient := testWith(t, experiment.Everyday, booksOnce(time.Minute, plain), checked)
+	require.Equal(t, testreport.Pass, patient.Status)
+	require.Contains(t, patient.fault(t, "lost-reply").Assumptions, readShowsWrite)
 }

@@ -88,10 +88,12 @@ type worker struct {
 	order int
 	// result collects what the current experiment finds.
 	result *result
+	// longer holds what [worker.continued] has returned in it.
+	longer map[*runner.Run]*runner.Run
 }
 
 func (t *testbed) newWorker() *worker {
-	return &worker{testbed: *t, runner: runner.NewRunner(t.ctx), result: &result{}}
+	return &worker{testbed: *t, runner: runner.NewRunner(t.ctx), result: &result{}, longer: map[*runner.Run]*runner.Run{}}
 }
 
 // conduct runs an experiment. From the second fault on it goes deeper by
@@ -102,10 +104,14 @@ func (w *worker) conduct(x plan.Experiment, depth int) {
 	}
 	w.result.Class = x.Class
 	x.Conduct(w.Profile, w, &w.result.Report)
+	for _, r := range w.result.Outcome.Runs {
+		w.awaitBackOff(r)
+	}
 	if w.ctx.Err() != nil {
 		return
 	}
 	w.account(x)
+	clear(w.longer)
 	if depth == 1 {
 		return
 	}

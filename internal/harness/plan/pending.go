@@ -15,12 +15,12 @@ import (
 // outrunWrite lets a write of a run take effect only after its sender has asked for it and has acted on the answer.
 func (w *tester) outrunWrite(recheck Recheck, alone *runner.Run, write *evidence.Request) {
 	scene := *alone
-	scene.Case.Horizon = max(alone.Case.Horizon, write.Sent.At+w.Tail)
+	scene.Case.Horizon = max(alone.Case.Horizon, write.Sent.At+recheck.takes+w.Tail)
 	underWay := write.Sent.At + runner.Hop/2
 	dropped := w.Observe(scene.Case.At(underWay, reset(write)), w.EventLimit())
 	applied := w.Observe(scene.Case.At(write.Executed.At+runner.Hop/2, reset(write)), w.EventLimit())
 	if !dropped.IsWhole() || !applied.IsWhole() {
-		w.report.AddGap(ErrorPath(recheck).unraced())
+		w.report.AddGap(recheck.unraced())
 		return
 	}
 	reaction := reactionToBreak(dropped)
@@ -83,17 +83,18 @@ func brokenOperation(r *runner.Run) (requests []*evidence.Request, broken *evide
 	return nil, nil
 }
 
-// workAroundBreak returns the signature of each request of that operation that has changed data, in sorted order.
-func workAroundBreak(r *runner.Run) (signatures []string) {
+// workAroundBreak returns the place of each change that this operation has made to data, in sorted order.
+func workAroundBreak(r *runner.Run) (places []string) {
 	requests, _ := brokenOperation(r)
-	differs := func(c evidence.Change) bool { return c.Old == nil || c.New == nil || *c.Old != *c.New }
 	for _, q := range requests {
-		if q.WritesData() && slices.ContainsFunc(q.Changes, differs) {
-			signatures = append(signatures, q.Signature())
+		for _, c := range r.Trace().RecordsOf(q) {
+			if q.WritesData() && (c.Old == nil || c.New == nil || *c.Old != *c.New) {
+				places = append(places, evidence.Family(r.Spec.PlaceOf(q, c.Key)))
+			}
 		}
 	}
-	slices.Sort(signatures)
-	return signatures
+	slices.Sort(places)
+	return places
 }
 
 func pendingGap(recheck *evidence.Request) runner.Gap {

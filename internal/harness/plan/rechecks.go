@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
@@ -13,7 +14,11 @@ import (
 // a rival can come before that recheck: it may replace what the client would recognize, or store the very same value.
 
 // Recheck is a write of data, after whose broken connection an operation uses data again.
-type Recheck ErrorPath
+type Recheck struct {
+	ErrorPath
+	// takes is how long after the write it has done so.
+	takes time.Duration
+}
 
 func reset(q *evidence.Request) fault.Action { return fault.Reset(q.Client, q.Server) }
 
@@ -24,32 +29,32 @@ func (t *Planner) Rechecks(first []Outcome) (found []Recheck) {
 			continue
 		}
 		for _, r := range result.Runs {
-			write, operation := t.recheckedWrite(r)
-			isKnown := func(c Recheck) bool { return c.class == result.Class && c.request == write }
-			if write != nil && !slices.ContainsFunc(found, isKnown) {
-				found = append(found, Recheck{failure{result.Class, reset}, write, operation})
+			c := t.recheckIn(r, result.Class)
+			isKnown := func(known Recheck) bool { return known.class == c.class && known.request == c.request }
+			if c != nil && !slices.ContainsFunc(found, isKnown) {
+				found = append(found, *c)
 			}
 		}
 	}
 	return found
 }
 
-// recheckedWrite returns such a write of a run as the solo run has it, or nil, and the name of its operation.
-func (t *Planner) recheckedWrite(r *runner.Run) (*evidence.Request, string) {
+// recheckIn returns the first of a run, with its write as the solo run has it, or nil.
+func (t *Planner) recheckIn(r *runner.Run, class *experiment.Class) *Recheck {
 	if !r.IsWhole() {
-		return nil, ""
+		return nil
 	}
 	for _, o := range (caller{}).operations(r.Trace()) {
 		broken := firstBroken(o.Requests)
-		rechecks := func(q *evidence.Request) bool { return broken.Abandoned.Before(q.Sent) && concernsData(r, q) }
-		if broken == nil || !slices.ContainsFunc(o.Requests, rechecks) {
+		if broken == nil {
 			continue
 		}
-		if write := t.Solo.FirstLike(broken); write != nil && isFinalWrite(t.Solo, write) {
-			return write, o.Name()
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return broken.Abandoned.Before(q.Sent) && concernsData(r, q) })
+		if write := t.Solo.FirstLike(broken); i >= 0 && write != nil && isFinalWrite(t.Solo, write) {
+			return &Recheck{ErrorPath{failure{class, reset}, write, o.Name()}, o.Requests[i].Sent.At - broken.Sent.At}
 		}
 	}
-	return nil, ""
+	return nil
 }
 
 // isFinalWrite reports whether a request makes a change of data visible.
@@ -85,7 +90,7 @@ func (t *Planner) RaceRechecks(rechecks []Recheck) (experiments []Experiment) {
 	for i, c := range rechecks {
 		isFirst := !slices.ContainsFunc(rechecks[:i], func(earlier Recheck) bool { return earlier.request == c.request })
 		for _, o := range t.Operations {
-			write := ErrorPath(c).requestIn(t.Profile, o.Alone)
+			write := c.requestIn(t.Profile, o.Alone)
 			if write != nil && isUnlockedWrite(o.Alone, write) {
 				race := interleaving(func(w *tester) { w.raceRecheck(c, pairing{first: o}, write) })
 				race.Class = c.class
@@ -106,10 +111,10 @@ func (w *tester) raceRecheck(recheck Recheck, p pairing, write *evidence.Request
 	if recheck.class == experiment.LostMessage {
 		c = alone.Case.At(write.Executed.At+runner.Hop/2, reset(write))
 	}
-	c.Horizon = max(c.Horizon, write.Sent.At+w.Tail)
+	c.Horizon = max(c.Horizon, write.Sent.At+recheck.takes+w.Tail)
 	scene := w.Observe(c, w.EventLimit())
 	if !scene.IsWhole() {
-		w.report.AddGap(ErrorPath(recheck).unraced())
+		w.report.AddGap(recheck.unraced())
 		return
 	}
 	if countWrites(scene, write) != countWrites(alone, write) { // It drops or repeats its write even alone, which the result names.
@@ -125,7 +130,7 @@ func (w *tester) raceRecheck(recheck Recheck, p pairing, write *evidence.Request
 		isMisled := countWrites(r, write) > countWrites(alone, write) || r.Comparison.Unresolved
 		switch {
 		case !r.Contended:
-			w.report.AddGap(ErrorPath(recheck).unraced())
+			w.report.AddGap(recheck.unraced())
 		case isMisled && !r.Buggy:
 			w.report.AddGap(misledGap(read))
 		}

@@ -188,9 +188,6 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 		c.answer(r, xid, op, outcome)
 		return
 	}
-	if c.Client.Option(protocol.LongerVersions) {
-		c.ensemble.zxids.lengthenFor(c.session)
-	}
 	stamper := c.Node
 	if c.Client.Option(leadersStamps) {
 		stamper = cmp.Or(c.Node.Leader(), c.Node)
@@ -198,6 +195,9 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 	now := (protocol.Epoch + stamper.Server().Now(clock.Wall)).Milliseconds()
 	c.Node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 		each := c.ensemble.member(n, c.Now)
+		if e.First && op.mayDrawToken() && c.Client.Option(protocol.LongerVersions) {
+			c.ensemble.zxids.lengthenFor(c.session)
+		}
 		t := transaction{tree: each.tree, zxid: c.ensemble.zxids.of(e.Index), time: now,
 			session: c.session, id: c.ensemble.ids.of(c.session), firstNumber: protocol.FirstNumber(c.Client)}
 		outcome := result{code: errSessionExpired}

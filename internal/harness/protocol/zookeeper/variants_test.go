@@ -203,6 +203,29 @@ func TestSessionIDThatIsDecodedAsTextIsInconclusive(t *testing.T) {
 	}
 }
 
+// On three servers of ZooKeeper 3.8, such a fence refused every holder from the third epoch on.
+func TestZxidThatIsComparedAsTextIsInconclusive(t *testing.T) {
+	thorough.Only(t)
+	for format, blocks := range map[string]bool{"%d": true, "%019d": false} {
+		gaps := variantGapsOf(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			defer c.send(1, closeSession)
+			for _, parent := range []string{"/a", "/a/b", "/a/b/c", "/a/b/c/d"} {
+				c.call(creation(create, parent, "", persistent))
+			}
+			for c.call(creation(create, "/lock", "", ephemeral)) != "/lock" {
+				p.Sleep(time.Second)
+			}
+			token := fmt.Sprintf("zxid-"+format, c.zxid)
+			if p.Sleep(time.Second); token > p.Redis("GET", "fence") {
+				p.Redis("SET", "fence", token)
+			}
+		})
+		isAboutDigits := func(g runner.Gap) bool { return g.Blocking && strings.Contains(g.What, "gain a digit") }
+		require.Equal(t, blocks, slices.ContainsFunc(gaps, isAboutDigits), gaps)
+	}
+}
+
 func TestNodeThatIsCreatedEmptyAndThenFilledIsNoLock(t *testing.T) {
 	thorough.Only(t)
 	for first, named := range map[string]bool{"": false, "busy": true} {

@@ -38,6 +38,11 @@ func (z *zxids) lengthenFor(session int64) {
 	}
 }
 
+// mayDrawToken leaves out the writes that only make a parent or remove a node, since there are few longer zxids.
+func (op operation) mayDrawToken() bool {
+	return op.code == opSetData || op.code == opMulti || len(op.data) > 0 || op.mode&(modeEphemeral|modeSequential) != 0
+}
+
 func (z *zxids) of(index int64) int64 {
 	z.highest = max(z.highest, index)
 	for _, e := range slices.Backward(z.epochs) {
