@@ -72,29 +72,40 @@ func (w *worker) awaitBackOff(r *runner.Run) {
 	if r.Buggy || r.Quiet || r.Faultless() {
 		return
 	}
-	waiting := w.idleCopies(r)
-	for _, x := range r.Exchanges {
-		if !x.Answered.Happened() && !r.Exited(x.Client).Happened() {
-			waiting = append(waiting, x.Client)
-		}
-	}
-	waiting = slices.DeleteFunc(waiting, func(client string) bool {
-		return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-			return q.Client == client && len(q.Keys)+len(q.Effects) > 0 && (q.Injected || q.Abandoned.Happened())
-		})
-	})
-	if len(waiting) == 0 || w.continued(r) == nil {
+	waiting := w.mayBackOff(r)
+	if len(waiting) == 0 {
 		return
 	}
-	c, longer := r.Case, w.continued(r)
+	longer := w.continued(r)
+	if longer == nil {
+		return
+	}
 	for _, q := range longer.Requests {
 		if q.Sent.At > r.End && slices.Contains(waiting, q.Client) && q.WritesData() && !longer.Spec.IsUnasked(q) {
+			c := r.Case
 			c.Horizon = q.Sent.At + w.Tail
+			w.Try(c).Contended = r.Contended
+			return
 		}
 	}
-	if c.Horizon != r.Case.Horizon {
-		w.Try(c).Contended = r.Contended
+}
+
+// mayBackOff returns the clients that a fault has failed a request of, and whose work is not over at the end of the run. A scheduled
+// job is left out, since it looks the same while it waits for its next tick.
+func (w *worker) mayBackOff(r *runner.Run) (clients []string) {
+	idle := w.idleCopies(r)
+	for _, p := range r.Processes {
+		hasFailed := func(q *evidence.Request) bool {
+			return q.Client == p.Name && len(q.Keys)+len(q.Effects) > 0 && (q.Injected || q.Abandoned.Happened())
+		}
+		isOpen := func(x *evidence.Exchange) bool { return x.Client == p.Name && !x.Answered.Happened() }
+		isLoop := !r.Spec.Serves && w.Tick == 0 && isSilentSinceFailure(r, p.Name)
+		if !p.Ended.Happened() && slices.ContainsFunc(r.Requests, hasFailed) &&
+			(slices.Contains(idle, p.Name) || isLoop || slices.ContainsFunc(r.Exchanges, isOpen)) {
+			clients = append(clients, p.Name)
+		}
 	}
+	return clients
 }
 
 // isSilentSinceFailure reports whether a fault has hit the last request of a client for a key. Its run may end too soon to show more.

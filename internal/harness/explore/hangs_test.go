@@ -130,6 +130,14 @@ func TestRetryAfterALongBackOffIsJudged(t *testing.T) {
 		job := testWith(t, experiment.Everyday, func(p proc) { book(p, p.Name()) }, checked)
 		require.Equal(t, want, job.rules(rules.Error), command)
 
+		endless := testWith(t, experiment.Everyday, func(p proc) {
+			for entry := p.Name(); ; entry += "+" {
+				book(p, entry)
+				p.Sleep(5 * time.Second)
+			}
+		}, checked)
+		require.Equal(t, want, endless.rules(rules.Error), command)
+
 		service := testWith(t, experiment.Everyday, func(p proc) {
 			requests := 0
 			p.Serve(":80", func(request string) int {
