@@ -195,7 +195,7 @@ func TestRunEarlyInASecondThatDoesNotFinishIsNamed(t *testing.T) {
 	o := testWith(t, experiment.Everyday, leaseUntil(func(p proc) int64 {
 		now := p.Wall()
 		for now%time.Second/(10*time.Millisecond) == 9 {
-			p.Redis("PING")
+			p.Sleep(time.Nanosecond)
 		}
 		return now.Microseconds()
 	}))

@@ -196,7 +196,7 @@ func TestSessionIDThatIsDecodedAsTextIsInconclusive(t *testing.T) {
 	}{
 		"bytes":                   {bytesOf, false},
 		"text":                    {func(session int64) string { return string([]rune(bytesOf(session))) }, true},
-		"text of the lowest bits": {func(session int64) string { return string([]rune(bytesOf(session)[7:])) }, true},
+		"text of the lowest bits": {func(session int64) string { return string([]rune(bytesOf(session)[6:])) }, true},
 	} {
 		gaps := variantGapsOf(t, ownedBy(t, func(session int64) string { return fmt.Sprintf("%x", test.owner(session)) }))
 		require.Equal(t, test.blocks, slices.ContainsFunc(gaps, func(g runner.Gap) bool { return g.Blocking }), name)
