@@ -18,7 +18,7 @@ omits if it starts after the first has finished.
 
 With --once PATTERN, any repeat of a matching effect without a fault is an error, even in a serial run. So is one by a client
 that ignores a failed read. The result has a column for the other faults that repeat it. Effects count as the same if
-they differ only in times, random numbers and the sender's name. Requests with the same
+they differ only in times, random numbers, the IDs of new rows and the sender's name. Requests with the same
 Idempotency-Key count once.`,
 	Causes:  []string{"check, act, then record", "a key that is released although the job is done"},
 	Fix:     "claim the work before the effect (SET NX, or an INSERT with a unique key) and keep the claim, or send an idempotency key.",

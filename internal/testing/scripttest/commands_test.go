@@ -94,11 +94,10 @@ func TestNativeCrashInAnExceptionGroupEndsWithItsCause(t *testing.T) {
 	require.Regexp(t, `^.*KeyError.*'boom'.*\n$`, run.output)
 }
 
-func TestNativeTracebackBeginsInTheProgram(t *testing.T) {
-	path := writeScript(t, "job.py", "raise KeyError('boom')")
+func TestNativeTracebackHasOnlyTheProgramsFrames(t *testing.T) {
+	path := writeScript(t, "job.py", "import json\njson.loads('boom')")
 	output := simulate(t, newest.loadCommand(t, ".", process.Options{Native: true}, path), 1).output
-	require.Contains(t, output, "raise KeyError")
-	require.NotContains(t, output, "entry.py")
+	require.Regexp(t, `^.*job.py", line 2, in <module>\n.*JSONDecodeError: Expecting value.*\n$`, output)
 }
 
 func TestUncaughtExceptionIsACrashOnTheNativeRuntime(t *testing.T) {

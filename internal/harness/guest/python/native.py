@@ -21,12 +21,8 @@ def ask_aside(question: str) -> str:
 
 
 def print_crash(_type: object, error: BaseException, _traceback: object) -> None:
-    """Print from the program's first frame to the cause, since a result quotes the last lines."""
-    cause = first_failure(error)
-    own = cause.__traceback__
-    while own and not callers.is_user_file(own.tb_frame.f_code.co_filename):
-        own = own.tb_next
-    sys.__excepthook__(type(cause), cause.with_traceback(own), own)
+    """Stand in for sys.excepthook."""
+    print(crashes.describe(error), end="", file=sys.stderr, flush=True)
 
 
 def follow_threads() -> None:
@@ -58,6 +54,7 @@ if __name__ == "__main__":
 
     from _locksim import (
         callers,
+        crashes,
         greenlets,
         identity,
         machine,
@@ -68,7 +65,7 @@ if __name__ == "__main__":
         wakers,
         workers,
     )
-    from _locksim.entry import entry, first_failure
+    from _locksim.entry import entry
 
     # Collecting the cycles of all modules at exit would take longer than most runs.
     atexit.register(gc.freeze)

@@ -1,6 +1,5 @@
 """Runs the program as Python's own command line would."""
 
-import builtins
 import os
 import runpy
 import sys
@@ -31,13 +30,6 @@ class Entry(NamedTuple):
             with open(self.target, "rb") as source:
                 code = compile(source.read(), self.target, "exec")
             exec(code, vars(module))
-
-
-def first_failure(error: BaseException) -> BaseException:
-    """Look into an exception group, such as that of a TaskGroup, which itself names no cause."""
-    if sys.version_info >= (3, 11) and isinstance(error, builtins.BaseExceptionGroup):
-        return first_failure(error.exceptions[0])
-    return error
 
 
 # The simulator puts it first on the command line of the bootstrap.

@@ -8,17 +8,15 @@ import platform
 import re
 import resource
 import sys
-import traceback
 import uuid
 import zlib
 from base64 import b64encode
 from typing import Any, NoReturn
 
-from . import callers, channel, guards, replace, signals, threads
-from .entry import entry, first_failure
+from . import callers, channel, crashes, guards, replace, signals, threads
+from .entry import entry
 
 MEMORY_LIMIT = 2 << 30  # lockstep sets it. It includes the untouched stacks of threads.
-MAX_CRASH_FRAMES = 3
 _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
 
 
@@ -82,17 +80,9 @@ def prepare(start: channel.Start) -> None:
 
 
 def _report_crash(error: BaseException) -> None:
-    """Print an uncaught exception briefly, and alike in all versions of Python."""
     if sys.excepthook is not sys.__excepthook__:
         sys.excepthook(type(error), error, error.__traceback__)
-    error = first_failure(error)
-    frames = [
-        f'  File "{frame.f_code.co_filename}", line {line}, in {frame.f_code.co_name}\n'
-        for frame, line in traceback.walk_tb(error.__traceback__)
-        if callers.is_user_file(frame.f_code.co_filename)
-    ]
-    report = "".join(frames[-MAX_CRASH_FRAMES:]) + f"{type(error).__name__}: {error}\n"
-    _print(report.encode(errors="backslashreplace"))
+    _print(crashes.describe(error).encode(errors="backslashreplace"))
 
 
 def _exit_status(request: SystemExit) -> int:
