@@ -115,6 +115,8 @@ type Request struct {
 	HasLockIndex bool
 	// WaitsAtRandom means that it has waited for a change, up to a limit to which a real server adds a random time.
 	WaitsAtRandom bool
+	// ConfirmMayLag means that it has published a message whose confirm waits for a real disk, on a connection that also consumes.
+	ConfirmMayLag bool
 	// Discards means that it has rejected a job whose queue has nowhere to put it.
 	Discards bool
 	// Unrouted means that it has published a message that no queue has got.

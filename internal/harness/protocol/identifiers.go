@@ -75,6 +75,9 @@ const HighLockIndex = "high-lock-index"
 // ShortestWaits is the protocol option with which a server adds no random time to the wait that a request asks for.
 const ShortestWaits = "shortest-waits"
 
+// LateConfirms is the protocol option with which a broker confirms a persistent message only some time after it has passed it on.
+const LateConfirms = "late-confirms"
+
 // SkippedIDs is about how many they skip at a time.
 const SkippedIDs = 101
 

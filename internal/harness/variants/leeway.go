@@ -77,3 +77,11 @@ func withShortestWaits(x *runner.Runner, found discover.Result) []runner.Gap {
 		reason: "it takes a sixteenth longer in the other runs, and without that the program acts differently; " +
 			"make the wait several times as long as the period of a heartbeat"})
 }
+
+// withLateConfirms finds the programs that are ready for the answer to a message only once that is confirmed.
+func withLateConfirms(x *runner.Runner, found discover.Result) []runner.Gap {
+	return withLeeway(x, found, func(q *evidence.Request) bool { return q.ConfirmMayLag }, leeway{
+		option: protocol.LateConfirms, what: "a delivery that overtakes the confirm of a publish",
+		reason: "a real broker passes a persistent message on before it has stored it, and the program then acts differently; " +
+			"be ready for the reply before the publish"})
+}

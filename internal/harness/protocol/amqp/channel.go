@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"locksim/clock"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp/wire"
@@ -18,7 +19,10 @@ const directReplyTo = "amq.rabbitmq.reply-to"
 // channel is the broker's state of a channel. This file has what concerns messages, and declare.go the rest.
 type channel struct {
 	*session
-	number int
+	number  int
+	opening *evidence.Request
+	// hasPublished means that it has got a message from its client.
+	hasPublished bool
 	// closing means that the broker has closed it, and waits for the client to agree.
 	closing bool
 	// confirms means that it answers each publish, and published counts those.
@@ -132,7 +136,7 @@ func (ch *channel) publish(x *call) *failure {
 	if ch.client.Role() == protocol.Feeder {
 		m.reservedFor = ch.client.Process().Machine()
 	}
-	m.sender, m.publish = ch.session, x.request
+	m.sender, m.publish, ch.hasPublished = ch.session, x.request, true
 	queues := ch.host.route(m)
 	ch.checkReply(m, queues)
 	for _, q := range queues {
@@ -155,13 +159,28 @@ func (ch *channel) publish(x *call) *failure {
 		x.request.Effects = []evidence.Effect{{Kind: evidence.Write, Key: m.origin, Relative: true, Appends: true, Value: m.body}}
 	}
 	if ch.confirms {
+		x.request.ConfirmMayLag = m.properties["delivery-mode"] == persistent && slices.ContainsFunc(queues, isDurable) && ch.consumes()
 		ch.confirm(x, "basic.ack")
 	}
 	return nil
 }
 
+// persistent is the delivery mode of a message that a durable queue writes to disk.
+const persistent = 2
+
+func isDurable(q *queue) bool { return q.durable }
+
+// consumes reports whether a connection can get a delivery while it waits for something else.
+func (s *session) consumes() bool {
+	for _, ch := range s.channels {
+		if len(ch.consumers) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (ch *channel) checkPublish(x *call) *failure {
-	const persistent = 2
 	mode, hasMode := x.Properties["delivery-mode"].(int)
 	name, headers := x.Text("exchange"), x.Properties.Table("headers")
 	expiration, expires := x.Properties["expiration"].(string)
@@ -187,9 +206,21 @@ func (ch *channel) checkPublish(x *call) *failure {
 	return ch.check(x, properties, namesIn(x.Properties)...)
 }
 
+// syncInterval is how long the confirm of a persistent message can take: "a few hundred milliseconds" in RabbitMQ's guide to confirms.
+const syncInterval = 200 * time.Millisecond
+
 func (ch *channel) confirm(x *call, method string) {
 	ch.published++
-	ch.reply(x, wire.Command{Name: method, Fields: wire.Fields{"tag": ch.published}})
+	confirm := wire.Command{Name: method, Fields: wire.Fields{"tag": ch.published}}
+	if !x.request.ConfirmMayLag || !ch.client.Option(protocol.LateConfirms) {
+		ch.reply(x, confirm)
+		return
+	}
+	ch.broker.server.After(clock.Monotonic, syncInterval, func() {
+		if ch.channels[ch.number] == ch && !ch.closing {
+			ch.reply(x, confirm)
+		}
+	})
 }
 
 func (ch *channel) consumer(tag string) *consumer {
@@ -294,6 +325,7 @@ func (ch *channel) settle(x *call) *failure {
 		}
 		ch.noteRemoval(d.message)
 		ch.checkTag(d)
+		ch.checkLeftOpen(d)
 		ch.checkRedelivery(x, d)
 		ch.checkMultiple(x, d)
 		if d.queue.mayDrop(d.message) {

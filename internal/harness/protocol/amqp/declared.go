@@ -52,6 +52,7 @@ const (
 	racingReply       = "an AMQP reply that can overtake the binding of its queue"
 	lateRoute         = "a durable AMQP reply queue that is declared after its request"
 	outsideReply      = "an AMQP reply from outside the test whose queue is bound after its request"
+	leakedChannel     = "the limit on the channels of an AMQP connection"
 	ownDeaths         = "the AMQP header x-death from a publisher"
 )
 
@@ -138,8 +139,9 @@ var properties = &declared.List{
 		{Support: declared.Harmless, Names: `content-type, content-encoding, correlation-id, message-id, timestamp, type, app-id,
 			cluster-id`,
 			Reason: "they are only passed on"},
-		{Support: declared.Harmless, Names: "delivery-mode, priority",
-			Reason: "they matter only if the broker restarts or the queue has priorities, and both are listed"},
+		{Support: declared.Simulated, Names: "delivery-mode",
+			Reason: "in an extra run, a delivery overtakes the confirm of a persistent message; the broker never restarts, which is listed"},
+		{Support: declared.Harmless, Names: "priority", Reason: "it matters only if the queue has priorities, which is listed"},
 		{Support: declared.Listed, Names: "user-id",
 			Reason: "a real broker refuses the message unless that is the user who has logged in"},
 	},
@@ -239,6 +241,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: tagAsID,
 			Reason: "each channel counts from 1, so other jobs get the same tag, and a redelivery a new one; use a message ID",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no delivery tag identifies a job"},
+		{Support: declared.Listed, Names: leakedChannel,
+			Reason: "a job or a request opens one and leaves it open; if each does, all fail after 2047, so close it or use it again",
+			Faults: evidence.Races, Assumption: "no AMQP channel leaks"},
 		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Listed, Names: transientQueue + "," + smallFrames + "," + largeMessage,

@@ -93,7 +93,8 @@ func (s *session) serve(x *call) {
 	case x.Name == "channel.open" && ch != nil:
 		f = channelError.because("second 'channel.open' seen")
 	case x.Name == "channel.open":
-		s.channels[x.Channel] = &channel{session: s, number: x.Channel, routes: map[string]time.Duration{}}
+		s.channels[x.Channel] = &channel{session: s, number: x.Channel, opening: x.request, routes: map[string]time.Duration{}}
+		s.channels[x.Channel].checkOpening()
 		s.answer(x, nil)
 	case ch != nil:
 		f = ch.serve(x)

@@ -2,6 +2,7 @@ package amqp_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,13 +11,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/harness/variants"
 	"locksim/internal/testing/amqptest"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -307,5 +315,68 @@ func TestDeadLetterSaysWhereItHasDiedLast(t *testing.T) {
 	for name, want := range map[string]string{"first-death-queue": "jobs", "first-death-reason": "rejected",
 		"last-death-queue": "retry", "last-death-reason": "expired", "last-death-exchange": ""} {
 		require.Equal(t, wire.Text(want), headers["x-"+name], name)
+	}
+}
+
+// On RabbitMQ 3.10, a worker that opened a channel for each receipt was stuck after 2046 jobs.
+func TestChannelThatIsLeftOpenIsListed(t *testing.T) {
+	send := func(c *amqptest.Client, channel int, closes bool) {
+		c.Channel = channel
+		c.Call("channel.open", nil)
+		c.Publish(fields{"key": "q"}, nil, "receipt")
+		if closes {
+			c.Call("channel.close", nil)
+		}
+		c.Channel = 1
+	}
+	for closes, want := range map[bool]string{false: "limit on the channels", true: ""} {
+		inJob := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			c.Publish(fields{"key": "q"}, nil, "7")
+			p.Sleep(time.Second)
+			job := c.Call("basic.get", fields{"queue": "q"})
+			send(c, 2, closes)
+			c.Send("basic.ack", fields{"tag": job.Int("tag")})
+			p.Sleep(time.Second)
+		})
+		inRequests := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			for request := range 4 {
+				send(c, 2+request, closes)
+				p.Sleep(time.Second)
+			}
+		})
+		for _, log := range []*evidence.Log{inJob, inRequests} {
+			for _, other := range []string{"RabbitMQ 4.3", "several channels", "broker itself"} {
+				log = wiretest.Without(other, log)
+			}
+			wiretest.RequireListed(t, want, log)
+		}
+	}
+}
+
+// On RabbitMQ 3.10, 9 of 12 runs of such a client of aio-pika dropped their reply, and waited for ever.
+func TestClientThatMissesAReplyBeforeItsConfirmIsInconclusive(t *testing.T) {
+	thorough.Only(t)
+	for _, dropsEarlyReply := range []bool{true, false} {
+		target := wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
+			c, responder := amqptest.Dial(p, 0), amqptest.Dial(p, 0)
+			c.Call("queue.declare", fields{"queue": "reply-" + p.Name(), "exclusive": true})
+			c.Call("basic.consume", fields{"queue": "reply-" + p.Name(), "no-ack": true})
+			c.Call("confirm.select", nil)
+			responder.Call("queue.declare", fields{"queue": "ask-" + p.Name(), "durable": true})
+			responder.Call("basic.consume", fields{"queue": "ask-" + p.Name(), "no-ack": true})
+			c.Publish(fields{"key": "ask-" + p.Name()}, fields{"delivery-mode": 2}, "price")
+			responder.Receive()
+			responder.Publish(fields{"key": "reply-" + p.Name()}, nil, "5")
+			if first, _ := c.Receive(), c.Receive(); first.Name == "basic.ack" || !dropsEarlyReply {
+				p.Redis("INCR", "total")
+			}
+		}}.Run)
+		target = explore.Prepare(t.Context(), target, explore.Options{})
+		found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
+		require.NoError(t, err)
+		overtakes := func(g runner.Gap) bool { return g.Blocking && strings.Contains(g.What, "overtakes the confirm") }
+		require.Equal(t, dropsEarlyReply, slices.ContainsFunc(variants.Gaps(t.Context(), found), overtakes))
 	}
 }

@@ -17,7 +17,7 @@ const (
 	invalidEvent     = "a Kubernetes Event that is incomplete or in the wrong namespace"
 	wrongType        = "the work behind a write that Kubernetes refuses with a 415"
 	otherRefusals    = "refusals by Kubernetes such as 403 and 429 or its timeout with a 504"
-	growingValue     = "a Kubernetes annotation that grows to its size limit"
+	growingValue     = "a Kubernetes annotation or label that grows to its size limit"
 	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	hostInLabel      = "a longer host name in a Kubernetes label"
 	randomLabel      = "other random tokens in a Kubernetes label"
@@ -128,7 +128,7 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: countAsToken,
 			Reason: "it starts over when the Lease is deleted, so later holders have lower tokens; use the resourceVersion of the acquire",
 			Faults: evidence.Overlaps, Assumption: "nobody deletes the Lease"},
-		raftconn.GrowingValue(growingValue, "256 KiB"),
+		raftconn.GrowingValue(growingValue, "256 KiB, or 63 characters in a label"),
 		{Support: declared.Listed, Names: lastSecond,
 			Reason: "the holder needs the last second, which is lost if any client drops the fraction of renewTime; renew sooner",
 			Faults: []string{"contention", "short-pause"}, Assumption: "renewTime keeps its fraction"},

@@ -13,7 +13,7 @@ import (
 func TestGrowingAnnotationIsListed(t *testing.T) {
 	const format = `{"metadata":{"name":"job","resourceVersion":%q,"annotations":{"done":%q}}}`
 	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
-	for item, want := range map[string]string{"id,": "grows", "9": ""} {
+	for item, want := range map[string]string{"id,": "grows", ".id": "grows", "9": ""} {
 		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			for stored := false; !stored; {
 				old := field(send(p, "GET", job, ""), "metadata")

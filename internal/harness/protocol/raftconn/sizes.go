@@ -1,6 +1,9 @@
 package raftconn
 
 import (
+	"slices"
+	"strings"
+
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
@@ -27,6 +30,16 @@ func KeepsGrowing(client protocol.Client, w Write) bool {
 		return false
 	}
 	p := client.Process()
-	grows := len(word.FindAllString(w.After, -1)) > len(word.FindAllString(w.Before, -1))
+	before, after := word.FindAllString(w.Before, -1), word.FindAllString(w.After, -1)
+	grows := len(after) > len(before) || len(after) == len(before) && !slices.EqualFunc(before, after, isNoLonger)
 	return grows && sim.PerRun[extenders](p.World()).Differs(w.Key, p.Name()) && w.Before != "" // A recreated key has not grown.
+}
+
+// isNoLonger reports false for a word that has gained a part at either end, as a list does that is joined by dots.
+func isNoLonger(before, after string) bool {
+	if added, extends := strings.CutPrefix(after, before); extends && added != "" {
+		return word.FindString(added) == added
+	}
+	added, extends := strings.CutSuffix(after, before)
+	return !extends || word.FindString(added) == added
 }
