@@ -95,17 +95,28 @@ func (w *worker) awaitBackOff(r *runner.Run) {
 func (w *worker) mayBackOff(r *runner.Run) (clients []string) {
 	idle := w.idleCopies(r)
 	for _, p := range r.Processes {
-		hasFailed := func(q *evidence.Request) bool {
-			return q.Client == p.Name && len(q.Keys)+len(q.Effects) > 0 && (q.Injected || q.Abandoned.Happened())
-		}
+		failed, usesKeysSince := lastFailure(r, p.Name)
 		isOpen := func(x *evidence.Exchange) bool { return x.Client == p.Name && !x.Answered.Happened() }
-		isLoop := !r.Spec.Serves && w.Tick == 0 && isSilentSinceFailure(r, p.Name)
-		if !p.Ended.Happened() && slices.ContainsFunc(r.Requests, hasFailed) &&
-			(slices.Contains(idle, p.Name) || isLoop || slices.ContainsFunc(r.Exchanges, isOpen)) {
+		isLoop := !r.Spec.Serves && w.Tick == 0 && !usesKeysSince
+		if failed != nil && !p.Ended.Happened() && (slices.Contains(idle, p.Name) || isLoop || slices.ContainsFunc(r.Exchanges, isOpen)) {
 			clients = append(clients, p.Name)
 		}
 	}
 	return clients
+}
+
+// lastFailure returns the last request of a client that a fault has failed, or nil. It need not have a key, as a COMMIT has none.
+func lastFailure(r *runner.Run, client string) (_ *evidence.Request, usesKeysSince bool) {
+	for _, q := range slices.Backward(r.Requests) {
+		if q.Client != client || q.Farewell {
+			continue
+		}
+		if q.Injected || q.Abandoned.Happened() {
+			return q, usesKeysSince
+		}
+		usesKeysSince = usesKeysSince || len(q.Keys)+len(q.Effects) > 0
+	}
+	return nil, usesKeysSince
 }
 
 // isSilentSinceFailure reports whether a fault has hit the last request of a client for a key. Its run may end too soon to show more.

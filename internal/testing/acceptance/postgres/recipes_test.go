@@ -117,6 +117,45 @@ func TestLostCommitReply(t *testing.T) {
 	pay("INSERT INTO ledger (client) VALUES (%s) ON CONFLICT DO NOTHING").requireRules(t)
 }
 
+// With commit_delay, PostgreSQL 18 booked each of 20 credits twice after the plain recheck, and once after the one that locks the row.
+func TestWriteThatOutlivesItsConnection(t *testing.T) {
+	t.Parallel()
+	const find, insert = "SELECT 1 FROM ledger WHERE amount = %[1]s", "INSERT INTO ledger (amount) SELECT %[1]s"
+	rechecking := func(locks bool) func(*session, bool) string {
+		return func(s *session, again bool) string {
+			s.do("BEGIN")
+			if again && locks {
+				s.do("SELECT 1 FROM accounts FOR UPDATE")
+			}
+			if again && s.do(find, s.Name()[1:]) == "1" {
+				return s.try("COMMIT")
+			}
+			s.do("UPDATE accounts SET fence = fence + 1")
+			s.do(insert, s.Name()[1:])
+			return s.try("COMMIT")
+		}
+	}
+	guarded := func(s *session, _ bool) string { return s.try(insert+" WHERE NOT EXISTS ("+find+")", s.Name()[1:]) }
+	for name, c := range map[string]struct {
+		attempt func(s *session, again bool) string
+		want    []string
+	}{
+		"plain recheck":   {rechecking(false), []string{"breaks-invariant"}},
+		"locking recheck": {rechecking(true), nil},
+		"guarded retry":   {guarded, []string{"breaks-invariant"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, targetOf(t, func(s *session) {
+				if c.attempt(s, false) == "error" {
+					s.connect()
+					c.attempt(s, true)
+				}
+			}, "SELECT count(*) = count(DISTINCT amount) FROM ledger"), "everyday").requireRules(t, c.want...)
+		})
+	}
+}
+
 // fenced returns a program that takes a Redis try-lock and writes its token through a view. With an empty
 // draw, the token comes with the grant.
 func fenced(t *testing.T, draw, condition string) runner.Target {
