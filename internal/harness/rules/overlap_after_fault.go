@@ -36,6 +36,10 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 		explainInheritedExpiry(v, o)
 	case expired(o) && countsFromWait(run, first.Claims[0], first.Claims[0].TTL):
 		explainStaleExpiry(run, v, first.Claims[0])
+	case isSwept(o) && isTakenEarly(first):
+		c := first.Claims[0]
+		v.Request, v.Fix = c.EndedBy, "take over a lease only once its whole duration has passed since its holder last wrote it."
+		v.Detail += fmt.Sprintf(" %s takes over a lease that has %s left.", c.EndedBy.Client, Duration(c.Expires-c.Ended.At))
 	case expired(o) || isSwept(o):
 		v.Request = lastRequestFor(run, first, first.Claims[0])
 		over := "The fault is over long before the lease"
@@ -56,6 +60,12 @@ func isSwept(o judge.Overlap) bool {
 	return slices.ContainsFunc(o.Earlier.Claims, func(c *evidence.Claim) bool {
 		return c.EndedBy != nil && c.EndedBy.Client != c.Client() && c.Ended.Before(o.Later.From)
 	})
+}
+
+// isTakenEarly reports whether an exclusive lease, whose expiry its rivals judge, was ended with time to spare.
+func isTakenEarly(h *evidence.Hold) bool {
+	c := h.Claims[0]
+	return h.Permits == 0 && c.Traits.Expiry.IsUpToRivals() && c.TTL > 0 && c.EndedBy != nil && c.Expires-c.Ended.At > c.TTL/2
 }
 
 // lastRequestFor returns the last attempt to set or renew a claim before it expired.

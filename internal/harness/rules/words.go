@@ -47,7 +47,10 @@ func expired(o judge.Overlap) bool {
 
 // Duration formats a duration with a unit that suits it.
 func Duration(d time.Duration) string {
+	const year = 365 * 24 * time.Hour
 	switch {
+	case d >= 2*year:
+		return fmt.Sprintf("%.0f years", float64(d)/float64(year))
 	case d >= 2*time.Hour:
 		return fmt.Sprintf("%g h", d.Round(6*time.Minute).Hours())
 	case d >= 3*time.Minute:

@@ -121,3 +121,33 @@ func TestRestartedHolderHasToChangeItsLease(t *testing.T) {
 		require.Equal(t, isBug, strings.Contains(text, "That keeps the version"), text)
 	}
 }
+
+func TestEarlyTakeoverAfterAFaultIsBlamedOnTheTaker(t *testing.T) {
+	program := guesttest.Program(func(p *guesttest.Process) {
+		store := func(holder, basedOn string) string {
+			format := `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"renewTime":%q,"leaseDurationSeconds":10}}`
+			now := time.Unix(0, 0).Add(p.Wall()).UTC().Format("2006-01-02T15:04:05.000000Z")
+			return send(p, "PUT", job, fmt.Sprintf(format, field(basedOn, "metadata.resourceVersion").Str, holder, now))
+		}
+		for silence := 0; silence < 40; silence++ {
+			current := send(p, "GET", job, "")
+			if kind := field(current, "kind").Str; kind != "Lease" && field(current, "reason").Str != "NotFound" {
+				silence = 11 // It takes an error for the end of the lease.
+			} else if field(current, "spec.holderIdentity").Str == "" || silence > 10 {
+				if own := store(p.Name(), current); field(own, "spec").Exists() {
+					p.Log("lock: acquired job")
+					p.Sleep(3 * time.Second)
+					p.Log("lock: release job")
+					store("", own)
+					return
+				}
+			}
+			p.Sleep(time.Second)
+		}
+	})
+	report, err := explore.Test(t.Context(), *targetOf(program), explore.Options{Profile: "everyday"})
+	require.NoError(t, err)
+	found := report.FindingsOf(rules.OverlapAfterFault)
+	require.NotEmpty(t, found)
+	require.Regexp(t, `takes over a lease that has [\d.]+ s left`, found[0].Detail, found[0].Timeline)
+}
