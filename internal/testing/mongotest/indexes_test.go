@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/mongodb/document"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -100,4 +101,19 @@ func TestMongooseDoesNotAwaitItsIndexes(t *testing.T) {
 		simruntest.RequireTwin(t, r)
 		require.Equal(t, isNamed, strings.Contains(simruntest.Describe(r), "before its unique index is built"), env)
 	}
+}
+
+// The IDs from MongoDB 8.0 shared their first nine bytes and counted up, which the balances of medici rely on.
+func TestIDsThatTheServerMakesRise(t *testing.T) {
+	var ids []string
+	job := guesttest.Program(func(p *guesttest.Process) {
+		for range 8 {
+			reply := connect(p).send("'update': 'l', 'updates': [{'q': {'n': %d}, 'u': {'$set': {'a': 1}}, 'upsert': true}]", len(ids))
+			ids = append(ids, document.Text(document.Get[any](document.List(reply, "upserted")[0], "_id")))
+		}
+	})
+	program := process.Program{Path: "job", Runtime: job, Options: process.Options{Protocol: []string{"mongodb-rising-ids"}}}
+	simulate(t, targetOf(program, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+	require.Len(t, ids, 8)
+	require.IsIncreasing(t, ids)
 }

@@ -1,11 +1,9 @@
 package mongodb
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
@@ -153,14 +151,15 @@ func (d *driver) checkResumedScan(c *collection, s dialect.Statement, candidates
 	behaviours.CheckIf(len(awaited) > 0 && scans && slices.ContainsFunc(candidates, isNew), d.use(), resumedScan)
 }
 
-// withID returns a command that gives a new document an ID from the run's random numbers, unless it has one.
+// withID returns a command that gives a new document an ID, unless it has one.
 func (d *driver) withID(command bson.D, s dialect.Statement) bson.D {
-	var id bson.ObjectID
-	binary.BigEndian.PutUint32(id[:], uint32(d.wall/time.Second))
-	binary.BigEndian.PutUint64(id[4:], d.random.Uint64())
-	switch doc, _ := s.Change.(bson.D); {
-	case s.Verb == dialect.Insert && document.Has(doc, "_id"):
+	doc, _ := s.Change.(bson.D)
+	if s.Verb == dialect.Insert && document.Has(doc, "_id") {
+		d.random.Uint64() // Saved runs have drawn it.
 		return command
+	}
+	id := d.nextID()
+	switch {
 	case s.Verb == dialect.Insert:
 		return document.With(command, "documents", bson.A{append(document.Of("_id", id), doc...)})
 	case s.Returns:

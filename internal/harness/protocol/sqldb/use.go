@@ -9,6 +9,9 @@ import (
 // Use is that of input which acts only on the call.
 func (c *Call) Use() declared.Use { return declared.Use{Client: c.client, Request: c.Request} }
 
+// World returns its run.
+func (c *Call) World() *sim.World { return c.server.node.World() }
+
 // Refines is [protocol.Refines] for its client.
 func (c *Call) Refines(option string) bool { return protocol.Refines(c.client, option) }
 
