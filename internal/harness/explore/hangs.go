@@ -88,6 +88,14 @@ func (w *worker) awaitBackOff(r *runner.Run) {
 			return
 		}
 	}
+	isSilent := func(client string) bool {
+		return lastActivity(longer, client) <= r.End && !longer.Exited(client).Happened()
+	}
+	if (longer.Err != nil || longer.Unfinished) && slices.ContainsFunc(waiting, isSilent) {
+		class := cmp.Or(w.result.Class, experiment.Contention)
+		w.result.AddGap(runner.Gap{What: "a retry after a long back-off", Reason: "the run that waits for it has not finished",
+			Faults: []string{class.Test.ID}, Assumption: "a late retry does no harm"})
+	}
 }
 
 // mayBackOff returns the clients that a fault has failed a request of, and whose work is not over at the end of the run. A scheduled

@@ -152,3 +152,22 @@ func TestRetryAfterALongBackOffIsJudged(t *testing.T) {
 		require.Equal(t, want, service.rules(rules.Error), command)
 	}
 }
+
+func TestBackOffThatNoRunOutlastsIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for heartbeat, named := range map[time.Duration]bool{time.Millisecond: true, 10 * time.Second: false} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("INCR", "n") != guesttest.Failed {
+				return
+			}
+			p.Sleep(time.Minute)
+			for range 5 * time.Minute / heartbeat {
+				p.Redis("PING")
+				p.Sleep(heartbeat)
+			}
+			p.Redis("INCR", "n")
+		})
+		require.Equal(t, named, slices.Contains(o.fault(t, "server-error").Assumptions, "a late retry does no harm"), heartbeat)
+	}
+}
