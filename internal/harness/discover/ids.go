@@ -12,7 +12,7 @@ import (
 func (d *discovery) generatedIDs(r *runner.Run) (fromServer bool, counters []string) {
 	fromServer = slices.ContainsFunc(r.Requests, (*evidence.Request).ToConsensusGroup) && writesAnything(r)
 	for _, q := range r.Requests {
-		fromServer = fromServer || q.GetsName
+		fromServer = fromServer || q.DrawsID
 		for _, c := range q.Changes {
 			fromServer = fromServer || c.Kind == evidence.Row && c.Old == nil
 			if c.Increments && q.Hold == nil && len(q.Changes) == 1 && !r.LockKeys.Match(c.Key) {

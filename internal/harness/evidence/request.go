@@ -109,8 +109,8 @@ type Request struct {
 	GetsEntryIDs bool
 	// Numbered means that it has created a node whose name the server has ended with a sequence number.
 	Numbered bool
-	// GetsName means that it has created a queue whose name the broker has chosen.
-	GetsName bool
+	// DrawsID means that the server has chosen the name or ID of a queue or a lock's row that it has created. Those are no Changes.
+	DrawsID bool
 	// HasLockIndex means that it has written a key in Consul that counts its acquires.
 	HasLockIndex bool
 	// WaitsAtRandom means that it has waited for a change, up to a limit to which a real server adds a random time.

@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/models/redis"
 )
 
 func TestNumberIsLoweredForOneRunUnlessAConstraintForbidsIt(t *testing.T) {
@@ -75,4 +76,36 @@ func TestRemovedRowLeavesNothingToLock(t *testing.T) {
 	require.Equal(t, "0", rivalGets)
 	require.Empty(t, foundWithout(usual[1]))
 	require.Equal(t, usual, foundWithout(evidence.Record{}))
+}
+
+// The manual, "AUTO_INCREMENT Handling in InnoDB": an insert that fails loses the value that it has drawn.
+func TestStoredIDOfALocksRowIsNotCompared(t *testing.T) {
+	const schema = `CREATE TABLE locks (id serial, name varchar(9) UNIQUE, until datetime(6));
+		CREATE TABLE accounts (id int PRIMARY KEY, balance int, fence bigint); INSERT INTO accounts VALUES (1, 0, 0)`
+	const balance = "SELECT balance FROM accounts WHERE id = 1"
+	for readsEarly, want := range map[bool][]string{false: nil, true: {"lost-update"}} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			db, seen := connect(p), ""
+			if readsEarly {
+				seen = db.try(balance)
+			}
+			for db.try("INSERT INTO locks (name, until) VALUES ('job', now(6) + INTERVAL 30 SECOND)") != "1" {
+				db.try("DELETE FROM locks WHERE name = 'job' AND until < now(6)")
+				p.Sleep(300 * time.Millisecond)
+			}
+			id := db.insertID
+			if !readsEarly {
+				seen = db.try(balance)
+			}
+			p.Sleep(time.Second)
+			db.try("UPDATE accounts SET balance = %s + 10, fence = %d WHERE id = 1 AND fence < %[2]d", seen, id)
+			db.try("DELETE FROM locks WHERE id = %d", id)
+		})}
+		target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job)
+		var rules []string
+		for _, f := range test(t, target, "pauses", "6").Findings {
+			rules = append(rules, f.Rule)
+		}
+		require.Equal(t, want, rules)
+	}
 }

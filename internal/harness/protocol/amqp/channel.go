@@ -239,7 +239,7 @@ func (ch *channel) consume(x *call) *failure {
 		if ch.host.queue(ch.replyQueue) != nil {
 			return preconditionFailed.because("reply consumer already set")
 		}
-		x.request.GetsName, name = true, ch.newQueueName(directReplyTo+".")
+		x.request.DrawsID, name = true, ch.newQueueName(directReplyTo+".")
 		ch.replyQueue = name
 		ch.host.queues = append(ch.host.queues, &queue{host: ch.host, name: name, owner: ch.session, autoDelete: true})
 	}

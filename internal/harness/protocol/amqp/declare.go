@@ -120,7 +120,7 @@ func (ch *channel) declareQueue(x *call) *failure {
 		if isReserved(name) {
 			return accessRefused.because("queue name '%s' contains reserved prefix 'amq.*'", name)
 		}
-		x.request.GetsName, name = name == "", cmp.Or(name, ch.newQueueName("amq.gen-"))
+		x.request.DrawsID, name = name == "", cmp.Or(name, ch.newQueueName("amq.gen-"))
 		isNew := ch.host.queue(name) == nil
 		if f := ch.ensureQueue(x, name); f != nil {
 			return f

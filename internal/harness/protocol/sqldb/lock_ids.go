@@ -20,7 +20,7 @@ func (s *Server) noteLockRowID(ch change) {
 		s.writes.lockRowIDs = map[string]string{}
 	}
 	for _, column := range filter(ch.table.Columns, ch.drawsID) {
-		s.writes.lockRowIDs[c.Client] = ch.New.text(column)
+		s.writes.lockRowIDs[c.Client], c.DrawsID = ch.New.text(column), true
 	}
 }
 

@@ -53,7 +53,7 @@ func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []b
 	}
 	c := &conn{Conn: raftconn.Dial(client, nodes, to), ensemble: sim.PerRun[ensemble](w)}
 	if protocol.Refines(client, leadersStamps) {
-		c.ensemble.zxids.beginEpoch(1 + protocol.Skipped(client))
+		c.ensemble.zxids.beginEpoch(protocol.Skipped(client))
 	}
 	protocol.Refines(client, valueLocks)
 	c.unsortsQueues = protocol.Refines(client, unsortedQueues)

@@ -20,12 +20,13 @@ type zxids struct {
 	writer int64
 }
 
-type epochStart struct{ index, number int64 }
+// epochStart is the first entry of an epoch. From there on, a zxid is the base plus the index.
+type epochStart struct{ index, base int64 }
 
-// beginEpoch leaves the numbers that a set-up has seen as they are.
-func (z *zxids) beginEpoch(number int64) {
+// beginEpoch leaves the numbers that a set-up has seen as they are. It skips in both halves, since a program may keep only one.
+func (z *zxids) beginEpoch(skipped int64) {
 	if z.epochs == nil {
-		z.epochs = []epochStart{{z.highest + 1, number}}
+		z.epochs = []epochStart{{z.highest + 1, (1+skipped)*epoch + skipped}}
 	}
 }
 
@@ -34,7 +35,7 @@ func (z *zxids) lengthenFor(session int64) {
 	current := z.of(z.highest)
 	next := slices.IndexFunc(longerZxids, func(least int64) bool { return least > current })
 	if next >= 0 && session != z.writer {
-		z.writer, z.epochs = session, append(z.epochs, epochStart{z.highest + 1, longerZxids[next]/epoch + 1})
+		z.writer, z.epochs = session, append(z.epochs, epochStart{z.highest + 1, (longerZxids[next]/epoch + 1) * epoch})
 	}
 }
 
@@ -47,7 +48,7 @@ func (z *zxids) of(index int64) int64 {
 	z.highest = max(z.highest, index)
 	for _, e := range slices.Backward(z.epochs) {
 		if index >= e.index {
-			return e.number*epoch + index
+			return e.base + index
 		}
 	}
 	return index
