@@ -93,6 +93,10 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 		{"", []step{{readN, "[{n: 1}] @1"}, {scan + beginning(1), "ok @1"}}},
 		{"$group", []step{{fmt.Sprintf(group, "") + beginning(1), groups}}},
 		{"", []step{{fmt.Sprintf(group, `, {'$sort': {'_id': 1}}`) + beginning(1), groups}}},
+		{"$group", []step{{fmt.Sprintf(group, `, {'$sort': {'tied': 1}}`) + beginning(1), groups}}},
+		{"$group", []step{{fmt.Sprintf(group, `, {'$sort': {'tied': 1}}, {'$limit': 1}`) + beginning(1), "[{_id: 1}] @1"}}},
+		{"", []step{{fmt.Sprintf(group, `, {'$sort': {'tied': 1, '_id': -1}}, {'$limit': 1}`) + beginning(1), "[{_id: 2}] @1"}}},
+		{"", []step{{fmt.Sprintf(group, `, {'$count': 'n'}`) + beginning(1), "[{n: 2}] @1"}}},
 		{"after 60 s", []step{{other + beginning(1), "1 @1"}, {"70s"}, {commit + inTransaction(1), "error 251 @71"}}},
 		{"", []step{{other + beginning(1), "1 @1"}, {"95s"}, {commit + inTransaction(1), "error 251 @96"}}},
 		{"single write", []step{{increment + beginning(1), "1 @1"}}},
@@ -107,6 +111,26 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 		{"", []step{{`'drop': 'absent'`, "ok @1"}}},
 	} {
 		wiretest.RequireListed(t, c.want, converse(t, nil, []step{{increment, "1 @0"}}, c.steps))
+	}
+}
+
+// With 20 documents, the order of a hash table is that of their keys once in 20! runs.
+func TestOrderOfAHashTableReachesNoRun(t *testing.T) {
+	var docs, ids []string
+	for i := range 20 {
+		docs, ids = append(docs, fmt.Sprintf("{'_id': %d, 'team': 'a'}", i)), append(ids, fmt.Sprint(i))
+	}
+	insert := step{`'insert': 'people', 'documents': [` + strings.Join(docs, ", ") + `]`, "20 @0"}
+	for want, stages := range map[string]string{
+		"$group": `{'$group': {'_id': '$_id', 'n': {'$sum': 1}}}, {'$sort': {'n': 1}}, {'$group': {'_id': null, 'ids': {'$push': '$_id'}}},
+			{'$unset': '_id'}`,
+		"$graphLookup": `{'$limit': 1}, {'$graphLookup': {'from': 'people', 'startWith': '$team', 'connectFromField': 'none',
+			'connectToField': 'team', 'as': 'found'}}, {'$project': {'_id': 0, 'ids': '$found._id'}}`,
+	} {
+		query := step{`'aggregate': 'people', 'cursor': {}, 'pipeline': [` + stages + `]` + beginning(1),
+			"[{ids: [" + strings.Join(ids, ", ") + "]}] @1"}
+		log := converse(t, nil, []step{insert}, []step{query})
+		wiretest.RequireListed(t, want, wiretest.Without("insertMany", wiretest.Without("halfway", log)))
 	}
 }
 

@@ -26,6 +26,7 @@ const (
 	fieldOrder       = "another order of the fields in a document that is matched as a whole"
 	lateAbort        = "a transaction that commits after 60 s"
 	groupOrder       = "the order of the results of $group"
+	graphOrder       = "the order of the documents that $graphLookup finds"
 	droppedDocuments = "the documents of a dropped collection"
 	estimatedCount   = "estimatedDocumentCount after a crash"
 	revivedDocument  = "a document that expires just before an upsert"
@@ -166,7 +167,7 @@ var refusals = &declared.List{
 		{Support: declared.Fatal, Names: strings.Join(dialect.Unrepeatable, ","),
 			Reason: "they depend on chance or the server's history, or write where nothing looks"},
 		{Support: declared.Fatal, Names: `$$CLUSTER_TIME, $$NOW in a validator, a BSON timestamp that the server sets,
-			the random order of $addToSet in $group`,
+			the random order of $addToSet in *`,
 			Reason: "they would differ between runs"},
 		{Support: declared.Fatal, Names: `a tailable cursor, a collection with *, * in a transaction, the database *,
 			authentication by *`,
@@ -207,7 +208,10 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "no transaction relies on that update as its lock"},
 		{Support: declared.Listed, Names: lateAbort, Reason: "it is aborted on time here; a real server may take 30 s longer",
 			Faults: evidence.Races, Assumption: "nothing relies on a transaction ending within 90 s"},
-		{Support: declared.Listed, Names: groupOrder, Reason: "they are sorted by key here, and in no order on a real server; add $sort"},
+		{Support: declared.Listed, Names: groupOrder,
+			Reason: "their keys decide it here, also among ties, but not on a real server; add a $sort that ends with _id"},
+		{Support: declared.Listed, Names: graphOrder,
+			Reason: "they are sorted by _id here, and in no order on a real server; sort them by a depthField"},
 		{Support: declared.Listed, Names: droppedDocuments, Reason: "a drop is not judged as a write; to test it, use deleteMany",
 			Faults: evidence.Races, Assumption: "no other copy uses a collection that is dropped"},
 		{Support: declared.Listed, Names: unawaitedWrite,

@@ -80,7 +80,8 @@ func (d *driver) read(c *collection) (bson.D, error) {
 		d.Current().Seeks = c.valuesSoughtBy(s.Filter)
 	}
 	d.Current().ShowsOrder = s.ShowsOrder() && c.uniqueKeyIn(dialect.Equalities(s.Filter)) == nil
-	behaviours.CheckIf(s.EndsUnsorted() && len(batchOf(reply)) > 1, d.use(), groupOrder)
+	behaviours.CheckIf(s.ShowsOrderOfGroups(len(batchOf(reply))), d.use(), groupOrder)
+	behaviours.CheckIf(s.WalksGraph() && len(batchOf(reply)) > 0, d.use(), graphOrder)
 	if err := d.noteJoins(s, reply); err != nil {
 		return nil, err
 	}

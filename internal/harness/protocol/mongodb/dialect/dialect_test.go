@@ -51,6 +51,8 @@ func TestRewrite(t *testing.T) {
 		`'findAndModify': 'c', 'update': {'$set': {'b': 1, 'a': `+date+`}}`)
 	requireRewrite(t, `'aggregate': 'c', 'pipeline': [{'$group': {'_id': 1}}]`,
 		`'aggregate': 'c', 'pipeline': [{'$group': {'_id': 1}}, {'$sort': {'_id': 1}}]`)
+	requireRewrite(t, `'aggregate': 'c', 'pipeline': [{'$sort': {'n': 1}}, {'$group': {'_id': 1}}, {'$sort': {'n': -1}}]`,
+		`'aggregate': 'c', 'pipeline': [{'$sort': {'n': 1}}, {'$group': {'_id': 1}}, {'$sort': {'_id': 1}}, {'$sort': {'n': -1, '_id': 1}}]`)
 }
 
 func requireRewrite(t *testing.T, command, want string) {
@@ -68,6 +70,7 @@ func TestUnsupported(t *testing.T) {
 
 		`'findAndModify': 'c', 'update': {'$currentDate': {'timestamp': true}}`:            "",
 		`'findAndModify': 'c', 'update': {'$currentDate': {'at': {'$type': 'timestamp'}}}`: "a BSON timestamp that the server sets",
+		`'aggregate': 'c', 'pipeline': [{'$bucket': {'output': {'a': {'$addToSet': 1}}}}]`: "the random order of $addToSet in $bucket",
 	} {
 		require.Equal(t, want, Unsupported(parse(t, command)), command)
 	}

@@ -14,6 +14,9 @@ import (
 var Unrepeatable = strings.Fields(`$rand $sample $sampleRate $where $function $accumulator $changeStream $out $merge $currentOp
 	$collStats $indexStats $listSessions $listLocalSessions $planCacheStats $createUUID $createObjectId`)
 
+// accumulating holds the stages that combine the values of several documents.
+var accumulating = []string{"$group", "$bucket", "$bucketAuto", "$setWindowFields"}
+
 // Unsupported names what a command uses that a test cannot have, or returns "".
 func Unsupported(command bson.D) (what string) {
 	switch {
@@ -40,8 +43,8 @@ func Unsupported(command bson.D) (what string) {
 			what = text
 		case name == "$currentDate" && asksForTimestamp(value), isStamp && stamp.IsZero() && Batch(command) != "":
 			what = "a BSON timestamp that the server sets"
-		case name == "$group" && mentions(value, "$addToSet"):
-			what = "the random order of $addToSet in $group"
+		case slices.Contains(accumulating, name) && mentions(value, "$addToSet"):
+			what = "the random order of $addToSet in " + name
 		}
 	})
 	return what
@@ -52,7 +55,7 @@ func asksForTimestamp(currentDate any) (asks bool) {
 	return asks
 }
 
-// Rewrite returns a command that uses a time in place of the server's clock, and whose groups come in the order of their keys.
+// Rewrite returns a command that uses a time in place of the server's clock, and in which the order of keys replaces that of hash tables.
 func Rewrite(command bson.D, at bson.DateTime) bson.D {
 	r := rewriter{at}
 	return mapFields(command, func(name string, value any) any {
@@ -147,15 +150,22 @@ func (r rewriter) pipeline(value any) any {
 	if !ok {
 		return value
 	}
-	rewritten := bson.A{}
+	rewritten, hasGroups := bson.A{}, false
 	for _, stage := range stages {
+		doc, _ := stage.(bson.D)
+		if sort := document.Get[bson.D](doc, "$sort"); hasGroups && len(sort) > 0 && !document.Has(sort, "_id") {
+			stage = document.With(doc, "$sort", document.With(sort, "_id", 1)) // The server drops a sort that another follows.
+		}
 		rewritten = append(rewritten, r.expression(stage))
-		// The order of groups is that of a hash table, whose seed differs between processes.
-		switch doc, _ := stage.(bson.D); {
+		// These stages keep their results in a hash table, whose seed differs between processes.
+		switch found := document.Get[string](document.Get[bson.D](doc, "$graphLookup"), "as"); {
 		case document.Has(doc, "$group"):
-			rewritten = append(rewritten, document.Of("$sort", document.Of("_id", 1)))
+			rewritten, hasGroups = append(rewritten, document.Of("$sort", document.Of("_id", 1))), true
 		case document.Has(doc, "$sortByCount"):
-			rewritten = append(rewritten, document.Of("$sort", document.Of("count", -1, "_id", 1)))
+			rewritten, hasGroups = append(rewritten, document.Of("$sort", document.Of("count", -1, "_id", 1))), true
+		case found != "":
+			sorted := document.Of("$sortArray", document.Of("input", "$"+found, "sortBy", document.Of("_id", 1)))
+			rewritten = append(rewritten, document.Of("$set", document.Of(found, sorted)))
 		}
 	}
 	return rewritten

@@ -183,13 +183,25 @@ func (s Statement) Reshapes() bool {
 	}, func(stage string) bool { return mentions(document.Array(s.Pipeline), stage) })
 }
 
-// EndsUnsorted reports whether an aggregation returns groups that it has not sorted.
-func (s Statement) EndsUnsorted() (unsorted bool) {
+// ShowsOrderOfGroups reports whether the results of an aggregation can depend on the order of its groups. Only a sort by _id has no ties.
+func (s Statement) ShowsOrderOfGroups(results int) bool {
+	isOpen := false
 	for _, stage := range s.Pipeline {
-		unsorted = document.Has(stage, "$group") || unsorted && !document.Has(stage, "$sort")
+		if isOpen && (document.Has(stage, "$limit") || document.Has(stage, "$skip") || usesPosition(document.Get[bson.D](stage, "$group"))) {
+			return results > 0
+		}
+		makesGroups := document.Get[any](document.Get[bson.D](stage, "$group"), "_id") != nil || document.Has(stage, "$sortByCount")
+		isOpen = makesGroups || isOpen && !document.Has(stage, "$group") && !document.Has(document.Get[bson.D](stage, "$sort"), "_id")
 	}
-	return unsorted
+	return isOpen && results > 1
 }
+
+func usesPosition(group bson.D) bool {
+	return slices.ContainsFunc([]string{"$first", "$last", "$firstN", "$lastN", "$push"}, func(name string) bool { return mentions(group, name) })
+}
+
+// WalksGraph reports whether an aggregation has a $graphLookup.
+func (s Statement) WalksGraph() bool { return mentions(document.Array(s.Pipeline), "$graphLookup") }
 
 // WithID returns the change of an upsert that gives the new document an ID, unless it has one. The server's own would be random.
 func (s Statement) WithID(id bson.ObjectID) any {
