@@ -92,8 +92,11 @@ func (s *session) info() Reply {
 	}
 	const format = "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n%s\r\n# Memory\r\nmaxmemory_policy:%s\r\n\r\n" +
 		"# Persistence\r\nloading:0\r\n\r\n# Replication\r\nrole:%s\r\nconnected_slaves:%d\r\n\r\n# Cluster\r\ncluster_enabled:%d\r\n"
-	text := fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.lifeInfo(),
-		s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)
+	replicas := len(s.node.Replicas(nil))
+	if sim.PerRun[redistap.Links](s.node.server.World()).Lost {
+		replicas = 0
+	}
+	text := fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.lifeInfo(), s.node.config.Eviction, role, replicas, cluster)
 	return Reply(resp.Bulk(text))
 }
 

@@ -105,6 +105,8 @@ type Request struct {
 	KeepsTag bool
 	// TellsRelease means that its reply has the release of a Redis server, and that the user has named none.
 	TellsRelease bool
+	// TellsReplicas means that its reply says how many replicas are connected, and AwaitsReplicas that it waits for at least one.
+	TellsReplicas, AwaitsReplicas bool
 	// GetsEntryIDs means that it uses a stream, and so may get the IDs of its entries.
 	GetsEntryIDs bool
 	// Numbered means that it has created a node whose name the server has ended with a sequence number.

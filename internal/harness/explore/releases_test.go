@@ -5,9 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"locksim/internal/base/resp"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
+	"locksim/models/redis"
 )
 
 func TestCodeForALaterRedisIsAnAssumption(t *testing.T) {
@@ -20,6 +24,27 @@ func TestCodeForALaterRedisIsAnAssumption(t *testing.T) {
 		}
 		job.Run(p)
 	})
+}
+
+// On Redis 8.8, a partitioned primary had connected_slaves:0 after 60 s, and such a worker got its lock beside a rival.
+func TestWaitForTheConnectedReplicasIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	for policy, want := range map[string]bool{"as connected": true, "if connected": true, "fixed": false, "refuses": false} {
+		o := test(t, func(p proc) {
+			recipe.Job{Acquire: func(p proc) bool {
+				switch isAlone := strings.Contains(p.Exchange("r1:6379", resp.Strings("INFO")), "connected_slaves:0"); {
+				case isAlone && policy == "refuses":
+					return false
+				case isAlone && policy == "as connected":
+					return recipe.SetNX(p) && p.Redis("WAIT", 0, 100) != guesttest.Failed
+				case isAlone && policy == "if connected":
+					return recipe.SetNX(p)
+				}
+				return recipe.SetNX(p) && p.Redis("WAIT", 1, 100) == "1"
+			}}.Run(p)
+		}, on(redis.SetNX{Replicas: 1}))
+		require.Equal(t, want, strings.Contains(o.text, "a Redis primary that has lost its replicas"), policy)
+	}
 }
 
 // On Redis 8.8, a worker that compared the IDs as text applied 11 of 30 pipelined entries.

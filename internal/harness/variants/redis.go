@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -17,6 +18,27 @@ func onNewestRedis(x *runner.Runner, found discover.Result) []runner.Gap {
 	}, runner.Gap{What: "the code for a later release of Redis",
 		Reason: "the program reads INFO, and sends other commands to a newer server; name yours with --redis-version",
 		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the server is Redis 7.0"})
+}
+
+// withLostReplicas finds the programs that wait for as many replicas as the primary has. In the planned partitions it still counts them.
+func withLostReplicas(x *runner.Runner, found discover.Result) []runner.Gap {
+	awaits := func(q *evidence.Request) bool { return q.AwaitsReplicas }
+	for _, p := range found.Faulted() {
+		asks := p.Solo != nil && slices.ContainsFunc(p.Solo.Requests, func(q *evidence.Request) bool { return q.TellsReplicas })
+		if !asks || !slices.ContainsFunc(p.Solo.Requests, awaits) {
+			continue
+		}
+		target := p.Target
+		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), protocol.LostReplicas)
+		alone := x.Simulate(&target, p.Solo.Case, runner.MaxEvents)
+		if !slices.ContainsFunc(alone.Requests, awaits) && (len(alone.Holds) > 0 || !alone.IsWhole()) {
+			return []runner.Gap{{What: "a Redis primary that has lost its replicas",
+				Reason: "it does so after 60 s of a partition, or when their link breaks, and the program then waits for none; " +
+					"give WAIT a fixed number",
+				Faults: []string{experiment.Failover.Test.ID, experiment.SplitBrain.Test.ID}, Assumption: "the replicas are still connected"}}
+		}
+	}
+	return nil
 }
 
 // withCrowdedStreams finds the programs that rank the IDs of a stream as text, or by their millisecond alone.

@@ -92,6 +92,9 @@ func (c cjson) encodeTable(l *lua.LState, table *lua.LTable, depth int) string {
 	var items []string
 	if length := arrayLength(l, table); length > 0 {
 		for i := range length {
+			if table.RawGetInt(i+1) == lua.LNil {
+				c.server.Deviates(redistap.SparseArray)
+			}
 			items = append(items, c.encode(l, table.RawGetInt(i+1), depth))
 		}
 		return "[" + strings.Join(items, ",") + "]"

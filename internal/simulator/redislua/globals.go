@@ -147,13 +147,27 @@ func seedRandom(l *lua.LState, server Server) {
 			if l.GetTop() == 0 {
 				return push(l, lua.LNumber(fraction))
 			}
-			low, high := 1.0, float64(l.CheckNumber(l.GetTop()))
-			if l.GetTop() > 1 {
-				low = float64(l.CheckNumber(1))
+			if l.GetTop() > 2 {
+				l.RaiseError("wrong number of arguments")
 			}
-			return push(l, lua.LNumber(low+math.Floor(fraction*(high-low+1))))
+			low, high := int32(1), checkInt32(l, l.GetTop())
+			if l.GetTop() > 1 {
+				low = checkInt32(l, 1)
+			}
+			if low > high {
+				l.RaiseError("bad argument #%d to 'random' (interval is empty)", l.GetTop())
+			}
+			return push(l, lua.LNumber(float64(low)+math.Floor(fraction*float64(high-low+1)))) // The size overflows as it does in Redis.
 		},
 	})
+}
+
+// checkInt32 returns an argument as C on x86-64 has it in an int: its low 32 bits, or 0 if it does not fit into 64.
+func checkInt32(l *lua.LState, position int) int32 {
+	if number := float64(l.CheckNumber(position)); math.Abs(number) < 1<<63 {
+		return int32(int64(number))
+	}
+	return 0
 }
 
 func redisLibrary(l *lua.LState, server Server) *lua.LTable {

@@ -33,6 +33,12 @@ type Uptimes struct {
 	RoundUp bool
 }
 
+// Links is what the primaries of a run say of their replicas.
+type Links struct {
+	// Lost means that none is connected.
+	Lost bool
+}
+
 // Streams is how the nodes of a run number their entries.
 type Streams struct {
 	// Crowd, unless it is nil, keeps them in the millisecond of the first. It returns the sequence number that follows one.
@@ -108,6 +114,7 @@ const (
 	RoughTrim           = "approximate trimming of a Redis stream"
 	TableOrder          = "the order of a table's keys in a Redis script"
 	TableLength         = "the length of a table with holes in a Redis script"
+	SparseArray         = "higher indexes in a table with holes that a Redis script encodes as JSON"
 	TableEnd            = "a table function that goes past the last item in a Redis script"
 	ErrorPlace          = "the digest and line in the error of a Redis script"
 	SortedHash          = "the order of the fields of a Redis hash"

@@ -3,7 +3,9 @@
 package mysqltest
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"log"
 	"os"
@@ -83,6 +85,8 @@ func simulate(t *testing.T, target runner.Target, c runner.Case, seed uint64) (t
 type session struct {
 	*guesttest.Process
 	conn guest.Conn
+	// id is the one in the server's greeting.
+	id uint32
 	// insertID is that of the last reply.
 	insertID uint64
 	// thread numbers the sender of the next statement, from 0.
@@ -93,9 +97,12 @@ func connect(p *guesttest.Process) *session { return connectTo(p, "db.example", 
 
 func connectTo(p *guesttest.Process, host, name string) *session {
 	s := &session{Process: p, conn: p.Dial(host + ":3306")}
-	if _, err := s.conn.Read(make([]byte, 512)); err != nil {
+	greeting := make([]byte, 512)
+	if _, err := s.conn.Read(greeting); err != nil {
 		p.Exit(guest.Exit{Err: err})
 	}
+	_, afterVersion, _ := bytes.Cut(greeting[4:], []byte{0})
+	s.id = binary.LittleEndian.Uint32(afterVersion)
 	s.exchange(0, wire.Login{Capabilities: wire.MultiStatements | wire.MultiResults, Collation: 255, Database: name}.As("anyone"))
 	return s
 }

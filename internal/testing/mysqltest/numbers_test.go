@@ -4,6 +4,7 @@ package mysqltest
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -107,5 +108,27 @@ func TestStoredIDOfALocksRowIsNotCompared(t *testing.T) {
 			rules = append(rules, f.Rule)
 		}
 		require.Equal(t, want, rules)
+	}
+}
+
+// The owners would be times in 2006 and 2030, and the present in nanoseconds.
+func TestOwnerThatLooksLikeATimeIsNone(t *testing.T) {
+	const schema = `CREATE TABLE leases (name varchar(9) PRIMARY KEY, owner bigint, at datetime(6));
+		INSERT INTO leases VALUES ('job', NULL, '2000-01-01')`
+	const deadline, heartbeat = "now(6) + INTERVAL 60 SECOND WHERE (owner IS NULL OR at < now(6))",
+		"now(6) WHERE (owner IS NULL OR at < now(6) - INTERVAL 60 SECOND)"
+	for owner, expiry := range map[int64]string{1_162_849_870: deadline, 1_900_000_000: heartbeat, 1_767_225_601e9: deadline} {
+		job := process.Program{Path: "job", Unmarked: true, Lock: evidence.Patterns{"lease:leases/job"},
+			Runtime: guesttest.Program(func(p *guesttest.Process) {
+				db, me := connect(p), owner+int64(p.Name()[1])
+				require.Equal(t, "1", db.try("UPDATE leases SET owner = %d, at = %s AND name = 'job'", me, expiry))
+				require.Equal(t, "1", db.try("UPDATE leases SET owner = NULL WHERE name = 'job' AND owner = %d", me))
+			})}
+		target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}}, 0)
+		require.Len(t, log.Holds, 2, owner)
+		for _, q := range log.Requests {
+			require.Equal(t, strings.Contains(q.Text, "SET owner = NULL"), q.Has(evidence.Remove), q.Text)
+		}
 	}
 }

@@ -61,7 +61,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
 
 // inTurn starts a copy every second. A script has requests between bars, of which "redis" takes a lock there, and "store" writes there.
-// So does "fence", on a condition. With "reconnect" the copy says goodbye, and opens another connection.
+// So does "fence", on a condition. With "reconnect" the copy says goodbye, and opens another connection, whose ID replaces {id}.
 func inTurn(t *testing.T, scripts ...string) *evidence.Log { return inTurnWith(t, nil, scripts...) }
 
 func inTurnWith(t *testing.T, faults fault.Schedule, scripts ...string) *evidence.Log {
@@ -79,7 +79,7 @@ func inTurnWith(t *testing.T, faults fault.Schedule, scripts ...string) *evidenc
 			} else if value, found := strings.CutPrefix(sql, "fence "); found {
 				p.Redis("SET", "data", value, "NX")
 			} else {
-				s.try("%s", sql)
+				s.try("%s", strings.ReplaceAll(sql, "{id}", fmt.Sprint(s.id)))
 			}
 		}
 	})}
@@ -169,6 +169,10 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"large result", "DO 0", "CALL takes()|SELECT count(*) FROM c GROUP BY n|store x", "CALL takes()|SELECT count(*) FROM c|store x"},
 		{"large result", "DO 0", stream + " WHERE n = 0 ORDER BY id|store x", stream + " WHERE id = 1|store x"},
 		{"large result", "DO 0", stream + " JOIN jobs ON jobs.id = c.id|store x", stream + " JOIN jobs USING (id) WHERE id = 1|store x"},
+		{"large result", "DO 0", "CALL takes()|SELECT meta FROM fences LIMIT 9|store x", "CALL takes()|SELECT meta FROM fences LIMIT 1|store x"},
+		{"time in UTC", "DO 0", "DO unix_timestamp(utc_timestamp(6) + INTERVAL 1 SECOND)", "DO (unix_timestamp(), utc_timestamp()) = (0, 0)"},
+		{"time in UTC", "DO 0", "DO unix_timestamp(utc_date)", "DO unix_timestamp(convert_tz(utc_timestamp, '+00:00', '+09:00'))"},
+		{"ID of a connection", "DO 0", "UPDATE guarded SET token = 'pid-{id}'", "UPDATE guarded SET token = 'pid-{id}0'"},
 		{"4-byte float", "DO 0", "INSERT INTO stamps VALUES (unix_timestamp(), 0)", "INSERT INTO stamps VALUES (0, unix_timestamp())"},
 		{"GROUP_CONCAT", "DO 0", "BEGIN|SELECT ids FROM listed", "BEGIN|SELECT JSON_ARRAYAGG(id) FROM parent"},
 		{"FLOAT", "INSERT INTO ledger VALUES (1, 1)", "SELECT narrow FROM ledger|INSERT INTO ledger VALUES (2, 2)",

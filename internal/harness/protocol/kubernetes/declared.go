@@ -20,6 +20,7 @@ const (
 	growingValue     = "a Kubernetes annotation or label that grows to its size limit"
 	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	hostInLabel      = "a longer host name in a Kubernetes label"
+	randomName       = "other random tokens in the name of a Kubernetes label or annotation"
 	randomLabel      = "other random tokens in a Kubernetes label"
 	countAsToken     = "the leaseTransitions of a Kubernetes Lease as a fencing token"
 	idleConnection   = "an idle connection that Kubernetes closes"
@@ -125,6 +126,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: randomLabel,
 			Reason: "in Base64, some begin or end with - or _, and get a 422; use hexadecimal digits, or an annotation",
 			Faults: []string{"contention"}, Assumption: "each token is a valid label"},
+		{Support: declared.Listed, Names: randomName,
+			Reason: "in Base64, some begin or end with - or _, and get a 422; use hexadecimal digits",
+			Faults: []string{"contention"}, Assumption: "each token is a valid name"},
 		{Support: declared.Listed, Names: countAsToken,
 			Reason: "it starts over when the Lease is deleted, so later holders have lower tokens; use the resourceVersion of the acquire",
 			Faults: evidence.Overlaps, Assumption: "nobody deletes the Lease"},

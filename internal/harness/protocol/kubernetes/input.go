@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,9 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 	for _, value := range l.labels {
 		behaviours.CheckIf(declared.HostMayOverflow(value, c.Client.Process().Name(), longestLabel), use, hostInLabel)
 		behaviours.CheckIf(mayBeBase64(value), use, randomLabel)
+	}
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(l.labels)), slices.Collect(maps.Keys(l.annotations))) {
+		behaviours.CheckIf(mayBeBase64(path.Base(name)), use, randomName)
 	}
 	if envelope, isProtobuf := strings.CutPrefix(string(body), protobufMagic); isProtobuf {
 		fields.Check(use, schema.Names("envelope", pb.Message(envelope))...)

@@ -97,6 +97,17 @@ func TestLabelThatMayBecomeInvalidIsListed(t *testing.T) {
 	}
 }
 
+// A real API server refused 8 of 200 annotations that had 16 random bytes in URL-safe Base64 as their name.
+func TestNameThatMayBecomeInvalidIsListed(t *testing.T) {
+	for name, want := range map[string]string{"q3Xk9TfLw2zB0vRy7NhUcA": "random tokens", "9f86d081884c7d659a2feaa0": "", "lastRenewal": ""} {
+		for _, field := range []string{"labels", "annotations"} {
+			wiretest.RequireListed(t, want, simulate(t, func(p *guesttest.Process) {
+				send(p, "POST", leases, fmt.Sprintf(`{"metadata":{"name":"job",%q:{"holders.example.com/%s":"x"}}}`, field, name))
+			}))
+		}
+	}
+}
+
 func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
 	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
 	for schedule, want := range map[string]string{"": "", "at 1s error-reply n1>c1": "429", "at 1s partition n1|n2,n3": "504"} {

@@ -34,7 +34,7 @@ var Product = &sqldb.Product{
 	YieldsInScans: true,
 	Races: sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict, sqldb.CommitOrder,
 		sqldb.CoarseVersion, sqldb.MillisecondVersion, sqldb.RoundedLease, sqldb.TextOrder, sqldb.SweptFence, sqldb.UnseenRead,
-		sqldb.TiedTime, sqldb.TimeAsKey, sqldb.UIDToken,
+		sqldb.TiedTime, sqldb.TimeAsKey, sqldb.UIDToken, sqldb.StoredConnectionID,
 		sqldb.CalendarLease, sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp),
 	Reloads: true,
 }

@@ -28,6 +28,7 @@ const (
 	joinedAssignment = "the order of the assignments in an UPDATE of several MySQL tables"
 	coercedKey       = "a long number that is compared with text in "
 	longList         = "a longer result of GROUP_CONCAT"
+	shiftedEpoch     = "UNIX_TIMESTAMP of a time in UTC in another time zone"
 	unreadResult     = "a large result on the lock's connection from a query of "
 )
 
@@ -127,7 +128,7 @@ var functions = &declared.List{
 	Title: "function", Phrase: "the MySQL function %s",
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: "connection_id",
-			Reason: "its value is the real server's, and differs between runs"},
+			Reason: "its value is the real server's, and differs between runs; a restarted server gives it out again"},
 		{Support: declared.Listed, Names: "uuid_short",
 			Reason: "it always rises here, but begins with the server's ID, so a new primary can give lower ones; count in a row",
 			Faults: []string{"failover"}, Assumption: "nothing relies on UUID_SHORT() rising"},
@@ -164,6 +165,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: timeAsDigits,
 			Reason: "it works on the digits, so 12:01:00 is 41 after 12:00:59, and a lease can end early; use INTERVAL or TIMESTAMPDIFF",
 			Faults: slices.Concat(evidence.Races, []string{"short-pause"}), Assumption: "no such arithmetic decides a lock or a write"},
+		{Support: declared.Listed, Names: shiftedEpoch,
+			Reason: "it takes its argument for the session's time, so a lease can end hours early or late; give it NOW(6) or nothing",
+			Faults: []string{"contention"}, Assumption: "every session is in UTC"},
 		{Support: declared.Listed, Names: partOfTime,
 			Reason:     "runs begin at 00:00, but when a day, hour or minute turns, such a lease ends at once or never; compare whole times",
 			Faults:     slices.Concat(evidence.Races, evidence.Interruptions, []string{"short-pause"}),
@@ -194,7 +198,7 @@ var behaviours = &declared.List{
 			Faults: []string{"contention"}, Assumption: "no write depends on a list that is cut off"},
 		{Support: declared.Listed, Names: unreadResult + "*",
 			Reason: "if the holder streams it and is paused, net_write_timeout (60 s) ends the session and frees the lock while the " +
-				"holder goes on writing elsewhere; read all rows first, or use LIMIT",
+				"holder goes on writing elsewhere; read all rows first, or use LIMIT and short columns",
 			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "the holder reads each result before it works"},
 		{Support: declared.Listed, Names: "the rounding of a FLOAT in * that is read and then written",
 			Reason: "a query returns only 6 digits, so with a longer value an update is lost even under a lock; use DECIMAL or DOUBLE",

@@ -117,7 +117,8 @@ func (db *instance) inputsOf(d sqldb.Definition, body string) (found []storedInp
 	return found
 }
 
-// timeDependence returns the behaviours by which some SQL may act differently at another time of day, or on an older server process.
+// timeDependence returns the behaviours by which some SQL may act differently at another time of day, in another zone, or on an older
+// server process.
 func (db *instance) timeDependence(sql string, tokens sqltext.Tokens) (names []string) {
 	if tokens.Has("+", "-") {
 		var columns []string
@@ -129,6 +130,9 @@ func (db *instance) timeDependence(sql string, tokens sqltext.Tokens) (names []s
 		if dialect.AddsToDigits(sql, columns) {
 			names = append(names, timeAsDigits)
 		}
+	}
+	if tokens.Has("unix_timestamp") && dialect.TakesUTCForLocal(sql) {
+		names = append(names, shiftedEpoch)
 	}
 	if dialect.MayGoByCalendar(tokens) && dialect.GoesByCalendar(sql) {
 		names = append(names, partOfTime)

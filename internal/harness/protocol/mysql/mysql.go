@@ -44,7 +44,8 @@ var Product = &sqldb.Product{
 		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey,
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue, sqldb.PassedRow,
 		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving,
-		sqldb.LockUpgrade, sqldb.StillClock, sqldb.SplitDecision, sqldb.ArbitraryPick, sqldb.UIDToken, sqldb.LockRowID),
+		sqldb.LockUpgrade, sqldb.StillClock, sqldb.SplitDecision, sqldb.ArbitraryPick, sqldb.UIDToken, sqldb.LockRowID,
+		sqldb.StoredConnectionID),
 }
 
 var (

@@ -153,7 +153,7 @@ func (d *driver) summarize(c *sqldb.Call) {
 		x.statements[r.ID] = &wire.Statement{SQL: x.sql, Parameters: int(r.Parameters), Streamed: map[int]string{}}
 	case len(r.Rows) > 0:
 		c.ReturnRow(r.Rows[0])
-		c.ResultRows = r.RowCount
+		c.ResultRows, c.HasLongValues = r.RowCount, r.HasLongValues
 	case r.Status&wire.CursorExists != 0:
 		c.Reply, c.ReturnedRows = "a cursor", true
 	case r.HasResult:

@@ -47,7 +47,7 @@ var Product = &sqldb.Product{
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue,
 		sqldb.CalendarLease, sqldb.UUIDOrder, sqldb.EarlyDraw, sqldb.LostSetting, sqldb.FrozenTime, sqldb.UnsortedAggregate,
 		sqldb.StillClock, sqldb.SplitDecision, sqldb.DividedLocks, sqldb.CaseFolding, sqldb.WrappingToken,
-		sqldb.ArbitraryPick, sqldb.UIDToken, sqldb.LockRowID),
+		sqldb.ArbitraryPick, sqldb.UIDToken, sqldb.LockRowID, sqldb.StoredConnectionID),
 }
 
 func advisoryArguments(sql string) string {

@@ -122,6 +122,7 @@ func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
 		{"subscribed", "SUBSCRIBE c|DEL k", "HELLO 3|SUBSCRIBE c|DEL k"},
 		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
 		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
+		{"higher indexes", "EVAL cjson.encode({[2]=1}) 0", "EVAL cjson.encode({1,cjson.null,3}) 0"},
 		{"name server", "EVAL server.call('ping') 0", "EVAL redis.call('ping') 0"},
 		{"goto", "EVAL goto~a~::a:: 0", "EVAL return'goto~a::b::c' 0"},
 		{"flag", "EVAL #!lua~flags=novel\n 0", "EVAL #!lua~flags=no-writes,allow-oom\n 0"},

@@ -58,7 +58,7 @@ func TestOrderThatIsNotSimulatedIsListed(t *testing.T) {
 			wiretest.RequireListed(t, c.want, log)
 			require.False(t, log.Omissions[0].Vital, "most programs only go through all of a listing")
 			_, log = converse(t, c.control, c.option)
-			wiretest.RequireListed(t, "", log)
+			wiretest.RequireListed(t, "", wiretest.Without("higher indexes", log))
 		})
 	}
 }

@@ -75,6 +75,8 @@ type Call struct {
 	ReturnedRows, changedRows bool
 	// ResultRows counts the returned ones, if the product is [Scanning].
 	ResultRows int
+	// HasLongValues means that their types let a few of them fill a socket's buffers.
+	HasLongValues bool
 	// replacedRows counts those that it has updated or deleted.
 	replacedRows int
 	// changedTables holds the tables of its changes, and of those whose deferred triggers it has run.

@@ -36,10 +36,13 @@ func (c *Call) NoteSmallID(t *Table) {
 const largestBatch = 1000
 
 // unboundedTable returns the name of a table that a call reads with no key and no limit to bound the rows, or "".
-func (c *Call) unboundedTable() string {
+func (c *Call) unboundedTable() string { return c.tableReadBeyond(largestBatch) }
+
+// tableReadBeyond is like unboundedTable, for the highest LIMIT that counts as a bound.
+func (c *Call) tableReadBeyond(limit int) string {
 	size, _ := sqltext.Page(c.identity) // One that is not known is taken for a small one.
 	for _, s := range c.Tokens.Statements() {
-		if s.IsLimited() && size <= largestBatch && s[0] != "fetch" {
+		if s.IsLimited() && size <= limit && s[0] != "fetch" {
 			continue
 		}
 		tables := slices.DeleteFunc(slices.Clone(c.server.db.Tables()), func(t *Table) bool {
@@ -64,6 +67,9 @@ func (x *Session) Streamable() string {
 	c := x.current
 	if !c.isTested() || len(x.locks) == 0 || c.ResultRows == 0 || c.ResultRows == 1 && c.onlyAggregates() {
 		return ""
+	}
+	if c.HasLongValues {
+		return c.tableReadBeyond(1)
 	}
 	return c.unboundedTable()
 }

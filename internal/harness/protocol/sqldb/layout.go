@@ -172,6 +172,14 @@ func layoutTakenBy(ch change, key []string) *layout {
 			l.Owners = append(l.Owners, column)
 		}
 	}
+	// A random number or an ID may look like a time. Beside a time that is compared by size, one that is only checked is the owner.
+	if len(l.Owners) == 0 && slices.ContainsFunc(l.Times, ch.Tokens.Orders) {
+		isOwner := func(column string) bool {
+			return ch.New.isNumber(column) && ch.checks(column) && !ch.Tokens.Orders(column)
+		}
+		l.Owners = filter(l.Times, isOwner)
+		l.Times = slices.DeleteFunc(l.Times, isOwner)
+	}
 	if deadlines := filter(l.Times, ch.setsFutureTime); len(deadlines) > 0 {
 		l.Times, l.Expires = prefer(deadlines, ch.Tokens.Orders)[:1], true
 	}

@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // An insert draws its ID before it has the unique key. So the IDs of a lock's rows need not rise from one holder to the next.
-// This file finds the programs that take them for fencing tokens.
+// This file finds the programs that take them for fencing tokens, and those that take the ID of a connection for an owner.
 
 // noteLockRowID is for a committed change. A token from a counter may equal that ID in a short run, and is then named too.
 func (s *Server) noteLockRowID(ch change) {
@@ -45,5 +46,21 @@ func (c *Call) sentRowIDAsFence() []*evidence.Request {
 	stores := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Conditional && e.Value == id }
 	return slices.DeleteFunc(c.server.sentElsewhereSince(c.Effects[i].Claim.Request), func(q *evidence.Request) bool {
 		return strconv.FormatInt(q.Fence, 10) != id && !slices.ContainsFunc(q.Effects, stores)
+	})
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// storesConnectionID finds a change that stores the ID which the server has told one of its client's connections at the login.
+func (c *Call) storesConnectionID(t *tableWrites) bool {
+	isID := func(text string) bool {
+		id, err := strconv.Atoi(text)
+		return err == nil && id >= firstID(c.Client) && id < firstID(c.Client)+c.server.dialed[c.Client]
+	}
+	return c.hasChanged(t, func(ch change) bool {
+		return slices.ContainsFunc(t.Columns, func(column string) bool {
+			text := ch.New.text(column)
+			return text != ch.Old.text(column) && slices.ContainsFunc(digits.FindAllString(text, -1), isID)
+		})
 	})
 }

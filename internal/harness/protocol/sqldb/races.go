@@ -167,6 +167,9 @@ var (
 		elsewhere:  (*Call).sentRowIDAsFence,
 		reason:     "an insert draws it before it has the key, so a later holder can have a lower one; draw the token under the lock",
 		assumption: "later holders insert higher IDs", faults: evidence.Races}
+	StoredConnectionID = Race{name: "the ID of a connection in * after a restart", onTable: (*Call).storesConnectionID,
+		reason:     "here no two clients get the same one, but a real server gives it out again; use a random owner",
+		assumption: "no ID of a connection outlives its server", faults: evidence.Crashes}
 	TimeAsKey = Race{name: "a time in milliseconds as the key of a row of *", onTable: (*Call).keysByTime,
 		reason:     "two real writes can read the same time, even under a lock, and one then replaces or refuses the other; use a random ID",
 		assumption: "no two rows get the same time"}

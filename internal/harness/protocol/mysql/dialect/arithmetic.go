@@ -27,6 +27,25 @@ func AddsToDigits(sql string, columns []string) bool {
 	return false
 }
 
+// TakesUTCForLocal reports whether a statement passes the time in UTC to UNIX_TIMESTAMP, without converting it.
+func TakesUTCForLocal(sql string) bool {
+	tokens := lex(sql)
+	for i := range tokens {
+		if !startsWith(tokens[i:], "unix_timestamp", "(", "") {
+			continue
+		}
+		argument := tokens[i+2:]
+		argument = argument[:extent(argument, tokens[i+1].depth+1)]
+		has := func(words ...string) bool {
+			return slices.ContainsFunc(argument, func(t token) bool { return t.is(words...) })
+		}
+		if has("utc_timestamp", "utc_date") && !has("convert_tz") {
+			return true
+		}
+	}
+	return false
+}
+
 // lastOperand returns the position of the name with which some tokens end, apart from any arguments. It may be negative.
 func lastOperand(tokens []token) int {
 	i := len(tokens) - 1

@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // The first bytes of the packets that are no rows.
@@ -29,6 +30,8 @@ type Reply struct {
 	KeepRows bool
 	// RowCount counts them all.
 	RowCount int
+	// HasLongValues means that one has a column whose type [Type.IsLong].
+	HasLongValues bool
 	// HasResult means that there was a result, with or without rows.
 	HasResult bool
 	// Status is the session's latest, if HasStatus.
@@ -104,6 +107,7 @@ func columnType(definition Reader) Type {
 
 func (r *Reply) takeRow(row Reader) {
 	r.RowCount++
+	r.HasLongValues = r.HasLongValues || slices.ContainsFunc(r.columns, Type.IsLong)
 	if len(r.Rows) > 0 && !r.KeepRows {
 		return
 	}

@@ -25,6 +25,12 @@ func (t Type) IsNumber() bool {
 	return integerSizes[t.Code] > 0 || t.Code == typeFloat || t.Code == typeDouble
 }
 
+// IsLong reports whether it is JSON, or one of the kinds of TEXT and BLOB.
+func (t Type) IsLong() bool {
+	const typeJSON, firstBlob, lastBlob = 245, 249, 252
+	return t.Code == typeJSON || firstBlob <= t.Code && t.Code <= lastBlob
+}
+
 // Value reads a value of the binary protocol, as text.
 func (r *Reader) Value(t Type) string {
 	if size := integerSizes[t.Code]; size > 0 && t.Unsigned {
