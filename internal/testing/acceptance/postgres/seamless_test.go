@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -266,6 +267,28 @@ func TestIsolationThatARoutineTakesFromItsArgumentIsUntested(t *testing.T) {
 	} {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) { s.do("SELECT %s", call) }), db), alone)
 		wiretest.RequireUntested(t, want, log)
+	}
+}
+
+func TestIDThatIsNeitherUniqueNorRisingIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE grants (id bigserial PRIMARY KEY, name text UNIQUE, until timestamptz);
+		CREATE TABLE guarded (token text, n bigint); INSERT INTO guarded VALUES ('', 0)`}
+	const uuid = "'019b76da-a800-7000-8000-00000000abcd'"
+	for _, c := range []struct{ want, set, control string }{
+		{"UUIDs", "token = " + uuid + " WHERE token < " + uuid, "token = " + uuid + " WHERE n < 1"},
+		{"lock's row", "n = 1 WHERE n < 1", "n = 7 WHERE n < 7"},
+		{"ID of a connection", "token = 'pid-{pid}'", "token = 'pid-{pid}0'"},
+	} {
+		for set, want := range map[string]string{c.set: c.want, c.control: ""} {
+			target := deployed(t, targetOf(t, func(s *session) {
+				s.do("INSERT INTO grants (name, until) VALUES ('a', now() + '1h')")
+				s.do("UPDATE guarded SET %s", strings.ReplaceAll(set, "{pid}", fmt.Sprint(s.pid)))
+			}), db)
+			target.Program.Unmarked, target.Program.Lock = true, evidence.Patterns{"lease:grants/a"}
+			log, _ := observe(t, target, alone)
+			wiretest.RequireListed(t, want, log)
+		}
 	}
 }
 

@@ -27,6 +27,8 @@ import (
 type session struct {
 	*guesttest.Process
 	conn guest.Conn
+	// pid is the one that the server has told it at the login.
+	pid int
 }
 
 func (s *session) connect() {
@@ -62,6 +64,8 @@ func (s *session) exchange(request wire.Message) (reply string) {
 		n, err = s.conn.Read(buffer)
 		for m, rest, ok := wire.Next(buffer[:n]); ok; m, rest, ok = wire.Next(rest) {
 			switch body := wire.Reader(m.Body); {
+			case m.Type == wire.BackendKeyData:
+				s.pid = body.Int32()
 			case m.Type == wire.DataRow:
 				reply = strings.Join(body.Values(), ",")
 			case m.Type == wire.ErrorResponse && m.Field('V') == "FATAL":
