@@ -120,6 +120,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 	}
 	return Reply(script.Run(redislua.Server{
 		Call:         func(args ...string) string { return string(n.scriptCall(from, args)) },
+		Guards:       n.guardsInScript,
 		Version:      n.serving.release(),
 		ShortNumbers: n.serving.hasShortNumbers(),
 		Deviates:     n.deviatesInScript,
@@ -128,6 +129,13 @@ func (n *Node) evalLua(from string, c Command) Reply {
 		Aborts:       n.abortsScript,
 		Unsupported:  func(function string) { n.unsupported("the Lua function " + function) },
 	}, c[3:3+keys], c[3+keys:]))
+}
+
+// guardsInScript reports a write whose refusal the script would catch.
+func (n *Node) guardsInScript(args ...string) {
+	if c, _ := describe(strings.ToUpper(args[0]), args); c.writes {
+		n.deviates(redistap.CaughtWrite)
+	}
 }
 
 // deviatesInScript leaves out the end of an error such as READONLY or OOM, which clients know by its code.

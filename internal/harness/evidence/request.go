@@ -103,7 +103,7 @@ type Request struct {
 	Uploads bool
 	// KeepsTag means that it has stored the body that its object already had, and so has got the same ETag again.
 	KeepsTag bool
-	// TellsRelease means that its reply has the release of a Redis server, and that the user has named none.
+	// TellsRelease means that its reply or its script has the release of a Redis server, and that the user has named none.
 	TellsRelease bool
 	// TellsReplicas means that its reply says how many replicas are connected, and AwaitsReplicas that it waits for at least one.
 	TellsReplicas, AwaitsReplicas bool

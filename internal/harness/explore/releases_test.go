@@ -16,14 +16,16 @@ import (
 
 func TestCodeForALaterRedisIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
-	requireAssumed(t, "contention", "the server is Redis 7.0", func(p proc, hasOtherCode bool) {
-		isLater := strings.Contains(p.Exchange("r1:6379", resp.Strings("INFO")), "redis_version:8.")
-		job := recipe.Job{}
-		if isLater && hasOtherCode {
-			job.Release = func(p proc) { p.Redis("DELEX", recipe.Key) }
-		}
-		job.Run(p)
-	})
+	for _, question := range [][]string{{"INFO"}, {"HELLO", "2"}, {"EVAL", "return redis.REDIS_VERSION", "0"}} {
+		requireAssumed(t, "contention", "the server is Redis 7.0", func(p proc, hasOtherCode bool) {
+			isLater := !strings.Contains(p.Exchange("r1:6379", resp.Strings(question...)), "7.0.")
+			job := recipe.Job{}
+			if isLater && hasOtherCode {
+				job.Release = func(p proc) { p.Redis("DELEX", recipe.Key) }
+			}
+			job.Run(p)
+		})
+	}
 }
 
 // On Redis 8.8, a partitioned primary had connected_slaves:0 after 60 s, and such a worker got its lock beside a rival.

@@ -16,7 +16,7 @@ func onNewestRedis(x *runner.Runner, found discover.Result) []runner.Gap {
 	return departureWith(x, found, protocol.NewestRelease, func(r *runner.Run) bool {
 		return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.TellsRelease })
 	}, runner.Gap{What: "the code for a later release of Redis",
-		Reason: "the program reads INFO, and sends other commands to a newer server; name yours with --redis-version",
+		Reason: "the program sends other commands to a newer server; name yours with --redis-version",
 		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the server is Redis 7.0"})
 }
 

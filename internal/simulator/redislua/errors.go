@@ -36,6 +36,13 @@ func (s Server) raise(l *lua.LState, message string) {
 	l.RaiseError("%s", message)
 }
 
+// catching calls a function that catches the errors of all that it calls.
+func (s Server) catching(l *lua.LState, catcher lua.LGFunction) int {
+	*s.catchers++
+	defer func() { *s.catchers-- }()
+	return catcher(l)
+}
+
 // observeErrors notes the errors that a script raises and catches, and makes pcall return that of a command as a string.
 func observeErrors(l *lua.LState, server Server) {
 	globals := l.G.Global
@@ -57,7 +64,7 @@ func observeErrors(l *lua.LState, server Server) {
 		return assert(l)
 	})
 	catch := func(l *lua.LState, original lua.LGFunction) int {
-		results := original(l)
+		results := server.catching(l, original)
 		if results > 1 && l.Get(-results) == lua.LFalse {
 			server.wording.note(l.Get(-1), false)
 		}
@@ -79,7 +86,7 @@ func observeErrors(l *lua.LState, server Server) {
 			l.Call(1, 1)
 			return 1
 		}))
-		return xpcall(l)
+		return server.catching(l, xpcall)
 	})
 }
 

@@ -173,7 +173,9 @@ func checkInt32(l *lua.LState, position int) int32 {
 func redisLibrary(l *lua.LState, server Server) *lua.LTable {
 	ignore := func(*lua.LState) int { return 0 }
 	library := l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
-		"pcall": func(l *lua.LState) int { return push(l, call(l, server)) },
+		"pcall": func(l *lua.LState) int {
+			return server.catching(l, func(l *lua.LState) int { return push(l, call(l, server)) })
+		},
 		"call": func(l *lua.LState) int {
 			result := call(l, server)
 			if _, failed := errorText(result); failed {
@@ -227,6 +229,9 @@ func call(l *lua.LState, server Server) lua.LValue {
 	}
 	if len(args) == 0 {
 		return field(l, "err", "ERR Please specify at least one argument for this redis lib call")
+	}
+	if *server.catchers > 0 {
+		server.Guards(args...)
 	}
 	value, _ := fromReply(l, server.Call(args...))
 	server.checkError(value)

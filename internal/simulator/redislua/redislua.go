@@ -30,6 +30,8 @@ type Script struct {
 type Server struct {
 	// Call executes a command and returns its reply.
 	Call func(args ...string) string
+	// Guards is told of each command whose error would not end the script.
+	Guards func(args ...string)
 	// Version is what scripts read in redis.REDIS_VERSION, from Redis 7.0 on.
 	Version redistap.Version
 	// ShortNumbers passes numbers to commands in their shortest exact form, as from Redis 7.2 on.
@@ -46,6 +48,8 @@ type Server struct {
 	Epoch time.Time
 
 	wording wording
+	// catchers counts the calls under way that catch errors.
+	catchers *int
 }
 
 // corrects reports whether a difference from Redis is to be corrected. Otherwise it is a deviation.
@@ -88,7 +92,7 @@ func (s *Script) Has(flag string) bool { return slices.Contains(s.Flags, flag) }
 
 // Run runs the script in a new interpreter, and returns its reply.
 func (s *Script) Run(server Server, keys, args []string) string {
-	server.wording = wording{}
+	server.wording, server.catchers = wording{}, new(int)
 	l := newState(server)
 	defer l.Close()
 	l.G.Global.RawSetString("KEYS", list(l, keys))

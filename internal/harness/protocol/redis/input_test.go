@@ -51,7 +51,7 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		if want == "" {
 			require.Empty(t, log.Omissions, command)
 		} else {
-			require.Equal(t, map[string]bool{want: true}, wiretest.Omissions(wiretest.Without("wording", log)), command)
+			require.Equal(t, map[string]bool{want: true}, wiretest.Omissions(wiretest.Without("catches", wiretest.Without("wording", log))), command)
 		}
 	}
 }
@@ -123,6 +123,10 @@ func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
 		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
 		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
 		{"higher indexes", "EVAL cjson.encode({[2]=1}) 0", "EVAL cjson.encode({1,cjson.null,3}) 0"},
+		{"catches", "EVAL redis.pcall('del','k') 0", "EVAL redis.pcall('get','k')redis.call('del','k') 0"},
+		{"catches", "EVAL pcall(redis.call,'del','k') 0", "EVAL pcall(error)redis.call('del','k') 0"},
+		{"catches", "EVAL xpcall(function()redis.call('del','k')end,type) 0", "EVAL xpcall(error,type)redis.call('del','k') 0"},
+		{"COMMAND", "COMMAND", "PING"},
 		{"name server", "EVAL server.call('ping') 0", "EVAL redis.call('ping') 0"},
 		{"goto", "EVAL goto~a~::a:: 0", "EVAL return'goto~a::b::c' 0"},
 		{"flag", "EVAL #!lua~flags=novel\n 0", "EVAL #!lua~flags=no-writes,allow-oom\n 0"},

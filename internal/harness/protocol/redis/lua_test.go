@@ -113,7 +113,7 @@ func TestWordingOfAScriptsErrorIsListed(t *testing.T) {
 		"cjson.decode('{')":               "return undefined",
 		"error('boom',2)":                 "error('boom',0)",
 		"return (":                        "return 1",
-		"return redis.pcall('incr')":      "return redis.pcall('get',{})",
+		"return redis.pcall('get')":       "return redis.pcall('get',{})",
 		caught + "return e":               caught + "return ok",
 		caught + "e:find('arithmetic')":   "local ok,e=pcall(function() error('boom') end) e:find('boom')",
 		caught + "error(e)":               caught + "error('boom')",

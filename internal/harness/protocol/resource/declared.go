@@ -27,6 +27,7 @@ const (
 	severalPorts    = "separate HTTP servers on the ports of one host"
 	failedWrite     = "an HTTP 5xx for a write that has been stored"
 	clientError     = "4xx and other 2xx replies from an external host"
+	clientErrorInS3 = "4xx replies other than 404 and 412 to a write in S3"
 	bareTag         = "an ETag without quotes in If-Match"
 	missingTag      = "a reply to a PUT without an ETag"
 	nestedKey       = "a key below another object's key outside Amazon's S3"
@@ -147,13 +148,22 @@ var s3Headers = &declared.List{
 			X-Amz-Decoded-Content-Length, X-Amz-Trailer`,
 			Reason: "they frame the request"},
 		{Support: declared.Harmless, Names: `X-Amz-Date, X-Amz-Security-Token, X-Amz-User-Agent, X-Amz-Api-Version,
-			X-Amz-Expected-Bucket-Owner, X-Amz-Request-Payer, X-Amz-Acl, X-Amz-Grant-*`,
+			X-Amz-Expected-Bucket-Owner, X-Amz-Request-Payer, X-Amz-Acl=private, X-Amz-Acl=bucket-owner-full-control`,
 			Reason: "every request is allowed"},
+		{Support: declared.Listed, Names: "X-Amz-Acl, X-Amz-Grant-*",
+			Reason: "the object is stored here, but by default Amazon's buckets have no ACLs, and answer 400",
+			Faults: evidence.Races, Assumption: "the bucket allows ACLs"},
 		{Support: declared.Harmless, Names: "X-Amz-Checksum-*, X-Amz-Sdk-*, X-Amz-Te",
 			Reason: "no message is corrupted, and an object keeps its checksum"},
 		{Support: declared.Simulated, Names: customerKey, Reason: "a read needs the key with which its object was stored"},
-		{Support: declared.Harmless, Names: "X-Amz-Server-Side-Encryption*, X-Amz-Storage-Class, X-Amz-Tagging, X-Amz-Website-*",
+		{Support: declared.Harmless, Names: `X-Amz-Server-Side-Encryption=AES256, X-Amz-Server-Side-Encryption=aws:kms,
+			X-Amz-Server-Side-Encryption=aws:kms:dsse, X-Amz-Server-Side-Encryption-*, X-Amz-Storage-Class=STANDARD,
+			X-Amz-Storage-Class=STANDARD_IA, X-Amz-Storage-Class=ONEZONE_IA, X-Amz-Storage-Class=INTELLIGENT_TIERING,
+			X-Amz-Storage-Class=GLACIER_IR, X-Amz-Storage-Class=REDUCED_REDUNDANCY, X-Amz-Tagging`,
 			Reason: "they say how the object is stored, which a read returns; with KMS its ETag is no digest"},
+		{Support: declared.Listed, Names: "X-Amz-Server-Side-Encryption, X-Amz-Storage-Class, X-Amz-Website-*",
+			Reason: "the object is stored here with any value, but a real server answers 400 to one that it does not allow",
+			Faults: evidence.Races, Assumption: "the store accepts the options of each upload"},
 		{Support: declared.Untested, Names: "Fencing-Token, *Idempoten*", Reason: "it counts here, but S3 ignores it; use If-Match"},
 		{Support: declared.Untested, Names: "X-Amz-Storage-Class=GLACIER, X-Amz-Storage-Class=DEEP_ARCHIVE",
 			Reason: "S3 refuses to read such an object"},
@@ -230,6 +240,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: clientError,
 			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, no redirect turns it into a GET, " +
 				"and the injected errors are 500 and 503, not 429",
+			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
+		{Support: declared.Listed, Names: clientErrorInS3,
+			Reason: "the injected errors are 500 and 503, but a real one may also be RequestTimeout, ExpiredToken or AccessDenied",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
 			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500",

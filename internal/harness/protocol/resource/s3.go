@@ -31,18 +31,24 @@ func isS3Noise(name string) bool {
 	signs := slices.Contains([]string{"Algorithm", "Content-Sha256", "Credential", "Expires", "Signature", "SignedHeaders"},
 		strings.TrimPrefix(name, "X-Amz-"))
 	signsInVersion2 := slices.Contains([]string{"AWSAccessKeyId", "Expires", "Signature", "content-type", "x-amz-security-token"}, name)
-	return name == "x-id" || signsInVersion2 || strings.HasPrefix(name, "X-Amz-") && (signs || s3Headers.Support(name) == declared.Harmless)
+	return name == "x-id" || signsInVersion2 || strings.HasPrefix(name, "X-Amz-") && (signs || isServed(name))
 }
 
 // withQuery returns the headers of a request to S3, with those that a presigned URL has in its query.
 func withQuery(r *http.Request) http.Header {
 	header := r.Header.Clone()
 	for name, values := range r.URL.Query() {
-		if strings.HasPrefix(name, "X-Amz-") && s3Headers.Support(name) == declared.Harmless {
+		if strings.HasPrefix(name, "X-Amz-") && isServed(name) {
 			header[http.CanonicalHeaderKey(name)] = values
 		}
 	}
 	return header
+}
+
+// isServed reports whether a header for S3 leaves a request as it is, whatever the result says about it.
+func isServed(header string) bool {
+	support := s3Headers.Support(header)
+	return support == declared.Harmless || support == declared.Listed
 }
 
 const (

@@ -66,7 +66,9 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	c.checkKeyInUse(x, use)
 	c.checkTag(x, use)
 	log.checkRevalidation(x, use)
-	if c.host != c.server.Name() && !x.write.Strict { // S3 throttles with a 503, and its reads get a 403 of their own.
+	isRead := x.http.Method == http.MethodGet || x.http.Method == http.MethodHead
+	behaviours.CheckIf(rejected && x.write.Strict && !isRead, use, clientErrorInS3) // A read gets a 403 of its own.
+	if c.host != c.server.Name() && !x.write.Strict {
 		behaviours.CheckIf(rejected, use, clientError)
 		log.checkCachedCopy(x, use)
 		c.checkAccount(x, use)

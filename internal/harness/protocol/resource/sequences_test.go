@@ -63,6 +63,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	}
 	assert.Contains(t, assumed(failing, put), "4xx")
 	assert.Empty(t, assumed("", save, load))
+	assert.NotContains(t, assumed(failing, load), "4xx")
 	assert.Contains(t, assumed("", put, zipped, update), "ETags are strong")
 	assert.Contains(t, assumed(failing, keyed, keyed), "repeated idempotency key")
 	assert.Contains(t, assumed("", remove, remove), "404")
@@ -70,7 +71,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	head := request("HEAD /o", "")
 	const checksum = "X-Amz-Checksum-Mode: ENABLED"
 	const unmodified = "If-Unmodified-Since: Thu, 01 Jan 2026 00:00:02 GMT"
-	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
+	wiretest.RequireListed(t, "to a write in S3", run(failing, []string{request("PUT /o", "a", signed)}))
 	for _, c := range []struct {
 		want, schedule string
 		steps, control []string
