@@ -46,8 +46,8 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case expired(o) && countsFromWait(run, first.Claims[0], first.Claims[0].TTL):
 		explainStaleExpiry(run, v, first.Claims[0])
 	case outlasted:
-		v.Request, v.Fix = o.Lapsed().Refresh, "check the TTL's unit, and make it outlast the work by seconds."
-		v.Detail += fmt.Sprintf(" The TTL is %s, so a delay of %s outlasts it, as any scheduler or garbage collector causes.",
+		v.Request, v.Fix = o.Lapsed().Refresh, "check the TTL's unit, and make it outlast the work and each wait by seconds."
+		v.Detail += fmt.Sprintf(" The holder outlasts its TTL of %s after a delay of %s, as any scheduler or garbage collector causes.",
 			Duration(o.Lapsed().TTL), Duration(run.Faults[len(run.Faults)-1].At-run.Faults[0].At))
 	case expired(o):
 		v.Request = first.Claims[0].Refresh

@@ -8,6 +8,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/walltime"
+	"locksim/internal/simulator/database"
 )
 
 // The planned runs begin early in a second. In its later half, a column without fractions rounds the present up, so a new row lies
@@ -21,15 +22,25 @@ var roundedUpGap = runner.Gap{
 	Faults: evidence.Races,
 }
 
+// roundedLeaseGap is not, since a rival that is refused for a moment longer may do no harm.
+var roundedLeaseGap = runner.Gap{
+	What:   "a lease whose time is stored in the later half of a second",
+	Reason: "its column may round that up, and the program then acts differently; give the column fractions, and release by the owner",
+	Faults: evidence.Races, Assumption: "nothing depends on the rounding of a lease's time",
+}
+
 // The places in a second at which a time is stored in the two runs. Each leaves as much of its half as it can for the next operation.
 const earlyPhase, latePhase = 20 * time.Millisecond, 520 * time.Millisecond
 
-// studyRounding repeats two operations in series, early and late in a second, if the first stores the present in whole seconds.
+// studyRounding repeats two operations in series, early and late in a second, if the first stores a time in whole seconds.
 func (t repeats) studyRounding(first, second discover.Operation) []runner.Gap {
 	series := t.p.Series
 	apart := series.Case(slices.Concat(first.StepsOn(0), second.StepsOn(1)), series.Slot)
-	write := storesWholeSecond(first.Alone, false)
-	if write == nil || !passesTime(t.p, first.Alone, second.Alone) || apart.Lateness != nil || apart.Faults != nil {
+	write, gap := storesWholeSecond(first.Alone, false), roundedUpGap
+	if write == nil || !passesTime(t.p, first.Alone, second.Alone) {
+		write, gap = leasesByWholeSecond(first.Alone), roundedLeaseGap
+	}
+	if write == nil || apart.Lateness != nil || apart.Faults != nil {
 		return nil
 	}
 	usual := series.Run(t.x, apart)
@@ -41,12 +52,12 @@ func (t repeats) studyRounding(first, second discover.Operation) []runner.Gap {
 		return apart.Later((phase + time.Second - usual.Requests[i].Executed.At%time.Second).Truncate(time.Millisecond))
 	}
 	late := series.Run(t.x, at(latePhase))
-	if storesWholeSecond(late, true) == nil {
+	if gap.Blocking && storesWholeSecond(late, true) == nil {
 		return nil
 	}
 	early := series.Run(t.x, at(earlyPhase))
 	t.unsteady = func() []string { return differingPlaces(t.p, early, series.Run(t.x, early.Case.Stretched())) }
-	return t.compare(roundedUpGap, early, late)
+	return t.compare(gap, early, late)
 }
 
 // storesWholeSecond returns the first request of a run that stores the present in a row without its fraction, or nil. With roundedUp,
@@ -62,6 +73,20 @@ func storesWholeSecond(r *runner.Run, roundedUp bool) *evidence.Request {
 			if isAhead || !roundedUp && walltime.HasTimeNear(*c.New, now.Truncate(time.Second), 0) {
 				return q
 			}
+		}
+	}
+	return nil
+}
+
+// leasesByWholeSecond returns the first acquire of a run that stores a time without a fraction in a row, or nil.
+func leasesByWholeSecond(r *runner.Run) *evidence.Request {
+	isWhole := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && e.Claim.StoredTime > 0 && e.Claim.StoredTime%time.Second == 0
+	}
+	for _, q := range r.Requests {
+		hasColumns := q.Server == database.MySQLName || q.Server == database.PostgresName
+		if hasColumns && r.IsLockRequest(q) && slices.ContainsFunc(q.Effects, isWhole) {
+			return q
 		}
 	}
 	return nil

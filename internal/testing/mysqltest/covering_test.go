@@ -89,6 +89,23 @@ func TestSharedLockThatAnIndexCoversIsNamed(t *testing.T) {
 }
 
 // The manual, "Fractional Seconds in Time Values": a value is rounded to the precision of its column.
+func TestLeaseThatIsReleasedByItsUnroundedTimeIsNamed(t *testing.T) {
+	const schema = `CREATE TABLE leases (name char(9) PRIMARY KEY, owner char(9), at datetime); INSERT INTO leases (name) VALUES ('job');
+		CREATE TABLE runs (n int); INSERT INTO runs VALUES (0)`
+	for stored, want := range map[string]bool{"2006-01-02 15:04:05.000000": true, time.DateTime: false} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			s, now := connect(p), time.Unix(0, int64(p.Wall())).UTC()
+			const free = "name = 'job' AND (owner IS NULL OR at < now() - INTERVAL 1 MINUTE)"
+			if s.orExit("UPDATE leases SET owner = '%s', at = '%s' WHERE "+free, p.Name(), now.Format(stored)) == "1" {
+				s.orExit("UPDATE runs SET n = n + 1")
+				s.orExit("UPDATE leases SET owner = NULL WHERE name = 'job' AND owner = '%s' AND at = '%s'", p.Name(), now.Format(time.DateTime))
+			}
+		})}
+		result := test(t, harness.Deployment{Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job), "everyday", "")
+		require.Equal(t, want, strings.Contains(fmt.Sprint(result.NotTested), "later half of a second"), stored)
+	}
+}
+
 func TestTimeThatIsRoundedIntoTheFutureIsNamed(t *testing.T) {
 	for column, want := range map[string]testreport.Status{"due": testreport.Inconclusive, "exact": testreport.Pass} {
 		result := testOnInvoices(t, func(s *session) {

@@ -3,6 +3,7 @@
 package mysqltest
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -150,6 +151,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"statistics", "DO 0", "CALL counts()", "SELECT 1 AS update_time"},
 		{"as the version", "UPDATE jobs SET due = '2001-01-01'", "UPDATE jobs SET due = now() WHERE id = 1 AND due = '2001-01-01'",
 			"UPDATE jobs SET due = now(), state = 1 WHERE id = 1 AND due = '2001-01-01' AND state = 0"},
+		{"milliseconds", "DO 0", "UPDATE docs SET n = 1, us = '2026-01-01 00:00:01.131' WHERE us = '2001-01-01'",
+			"UPDATE docs SET n = 1, us = '2026-01-01 00:00:01.131007' WHERE us = '2001-01-01'"},
 		{"milliseconds", "DO 0", "UPDATE docs SET n = 1, ms = now(6) WHERE ms = '2001-01-01'",
 			"UPDATE docs SET n = 1, us = now(6) WHERE us = '2001-01-01'"},
 		{"lengths", "DO 0", "UPDATE fences SET token = '9' WHERE `token` <= '9'", "UPDATE fences SET token = '9' WHERE `token` <= 9"},
@@ -314,6 +317,36 @@ func TestCommitThatNoReplyShowsCounts(t *testing.T) {
 		"CALL writes()|CREATE TABLE c (id int)": 1, "CALL writes()": 0, "LOCK TABLES c WRITE|CALL writes()": 0,
 	} {
 		require.Len(t, keysOf(inTurn(t, "SET autocommit = 0|"+script+"|ROLLBACK"), evidence.Write), writes, script)
+	}
+}
+
+// On MySQL 8.4, two workers with their tokens in the text stopped for good at a Prepared_stmt_count of 16382.
+func TestPreparedStatementsThatPileUpAreNamed(t *testing.T) {
+	for closes, want := range map[bool]string{false: "prepared statements", true: ""} {
+		wiretest.RequireListed(t, want, onSchema(t, unsplitSchema, func(s *session) {
+			for id := byte(1); id <= 4; id++ {
+				s.exchange(wire.Prepare, wire.Command(wire.Prepare, fmt.Sprintf("UPDATE guarded SET token = 't%d'", id)))
+				if closes {
+					require.NoError(t, s.conn.Write(wire.Command(wire.CloseStatement, string([]byte{id, 0, 0, 0})).Bytes(), s.Caller()))
+				}
+			}
+		}))
+	}
+}
+
+// On MySQL 8.4, PyMySQL without TLS and without the package cryptography could not log in again after a restart.
+func TestLoginAfterARestartIsNamed(t *testing.T) {
+	login := wire.Login{Collation: 255}.As("anyone")
+	login.Body = bytes.Replace(login.Body, []byte("anyone\x00\x00"), []byte("anyone\x00\x20"+strings.Repeat("x", 0x20)), 1)
+	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		p.Sleep(3 * time.Second)
+		require.NoError(t, p.Dial("db.example:3306").Write(login.Bytes(), p.Caller()))
+		p.Sleep(time.Second)
+	})}
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: unsplitSchema}}}.Target(job)
+	for line, want := range map[string]bool{"at 1s restart mysql kill": true, "at 1s pause mysql gc 1s": false} {
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}, Faults: guesttest.Schedule(t, line)}, 0)
+		require.Equal(t, want, strings.Contains(fmt.Sprint(wiretest.Omissions(log)), "first login"), line)
 	}
 }
 

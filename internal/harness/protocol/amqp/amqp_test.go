@@ -1,6 +1,7 @@
 package amqp_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -119,6 +120,20 @@ func TestFaultsReachTheBroker(t *testing.T) {
 		}
 		require.Equal(t, "amqp://amq.topic/order.paid", effects[0].Key)
 		require.True(t, effects[0].Appends)
+	}
+}
+
+// On RabbitMQ 3.10, a silent consumer without heartbeats still had its job after 20 s. With a timeout of 3 s it lost it after 9 s.
+func TestConsumerWithoutHeartbeatsIsListed(t *testing.T) {
+	for heartbeat, want := range map[int]bool{0: true, 60: false} {
+		log := simulate(t, "at 2s kill c1", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, heartbeat)
+			c.Call("queue.declare", fields{"queue": "q", "durable": true})
+			c.Publish(fields{"key": "q"}, nil, "7")
+			c.Call("basic.consume", fields{"queue": "q"})
+			p.Sleep(5 * time.Second)
+		})
+		require.Equal(t, want, strings.Contains(fmt.Sprint(wiretest.Omissions(log)), "without heartbeats"))
 	}
 }
 

@@ -52,6 +52,7 @@ const (
 	racingReply       = "an AMQP reply that can overtake the binding of its queue"
 	lateRoute         = "a durable AMQP reply queue that is declared after its request"
 	outsideReply      = "an AMQP reply from outside the test whose queue is bound after its request"
+	unwatchedConsumer = "the loss of the host of an AMQP consumer without heartbeats"
 	leakedChannel     = "the limit on the channels of an AMQP connection"
 	ownDeaths         = "the AMQP header x-death from a publisher"
 )
@@ -241,6 +242,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: tagAsID,
 			Reason: "each channel counts from 1, so other jobs get the same tag, and a redelivery a new one; use a message ID",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no delivery tag identifies a job"},
+		{Support: declared.Listed, Names: unwatchedConsumer,
+			Reason: "a killed copy's connection is closed here, but a real broker may keep its jobs for 30 min or more; turn heartbeats on"},
 		{Support: declared.Listed, Names: leakedChannel,
 			Reason: "a job or a request opens one and leaves it open; if each does, all fail after 2047, so close it or use it again",
 			Faults: evidence.Races, Assumption: "no AMQP channel leaks"},

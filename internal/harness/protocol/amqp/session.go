@@ -9,6 +9,7 @@ import (
 	"locksim/clock"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -52,6 +53,8 @@ type session struct {
 	hearsOfCancels bool
 	// closing means that it holds nothing any more, and ignores all but the end of the closing handshake.
 	closing bool
+	// isWatched means that it has heartbeats.
+	isWatched bool
 	// heard and spoke mean that there was traffic since the heartbeat timers last looked.
 	heard, spoke bool
 	timers       [2]sim.Alarm
@@ -125,6 +128,7 @@ func (s *session) control(x *call) *failure {
 		s.maxFrame = max(minFrame, cmp.Or(x.Int("frame-max"), wire.MaxFrame))
 		behaviours.CheckIf(s.maxFrame < minFrameInV4, s.everywhere(), smallFrames)
 		if timeout := time.Duration(x.Int("heartbeat")) * time.Second; timeout > 0 {
+			s.isWatched = true
 			s.beat(timeout / 2)
 			s.listen(timeout, 0)
 			if protocol.Refines(s.client, promptHeartbeats) {
@@ -249,6 +253,13 @@ func (s *session) hangUp() {
 	s.conn.Close()
 }
 
+// checkSilentLoss is for a channel whose connection ends. Without heartbeats, a broker learns that only if the client's host tells it.
+func (s *session) checkSilentLoss(ch *channel) {
+	if !s.isWatched && len(ch.unacked) > 0 && s.client.Role() == protocol.Subject {
+		behaviours.CheckIf(!declared.IsUndisturbed(s.broker.server.World(), s.client.Log()), s.everywhere(), unwatchedConsumer)
+	}
+}
+
 // release requeues what the client has not acknowledged, and deletes what only lives as long as the connection.
 func (s *session) release() {
 	s.closing = true
@@ -256,6 +267,7 @@ func (s *session) release() {
 		timer.Cancel()
 	}
 	for _, number := range slices.Sorted(maps.Keys(s.channels)) {
+		s.checkSilentLoss(s.channels[number])
 		s.channels[number].release()
 	}
 	if s.host == nil {

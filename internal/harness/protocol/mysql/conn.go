@@ -72,6 +72,8 @@ type conn struct {
 	partial []byte
 	// statements holds what the client has prepared, by ID. The server's end adds to it.
 	statements map[uint64]*wire.Statement
+	// prepared counts the open ones by their kind.
+	prepared map[string]int
 }
 
 // command is the Detail of a call.
@@ -125,6 +127,13 @@ func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, ser
 		call.Ranked = dialect.Ranked(x.sql, nil)
 	case wire.Prepare:
 		x.sql = string(body)
+		behaviours.CheckIf(c.countPrepared(x.sql, 1) >= leakedFrom, call.UseOfServer(), leakedStatement)
+	case wire.CloseStatement:
+		if s := c.statements[body.Int(4)]; s != nil {
+			c.countPrepared(s.SQL, -1)
+		}
+	case wire.ResetConnection:
+		clear(c.prepared)
 	case wire.Execute:
 		if s := c.statements[body.Int(4)]; s != nil {
 			x.sql = s.SQL
@@ -143,6 +152,19 @@ func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, ser
 		return nil, behaviours.Check(call.Use(), "a packet of 16 MB in MySQL")
 	}
 	return call, admit(call, x)
+}
+
+// leakedFrom is how many statements of one kind count as a leak. A program may well have a few that differ in a constant.
+const leakedFrom = 4
+
+// countPrepared changes and returns the number of open statements that differ from one at most in their values.
+func (c *conn) countPrepared(sql string, by int) int {
+	if c.prepared == nil {
+		c.prepared = map[string]int{}
+	}
+	kind := dialect.Split(sql).String()
+	c.prepared[kind] += by
+	return c.prepared[kind]
 }
 
 func addStatement(call *sqldb.Call, sql string, values []string) {

@@ -19,6 +19,8 @@ const (
 	lockProbe        = "IS_FREE_LOCK or IS_USED_LOCK in a request that acquires or writes"
 	computedLevel    = "an isolation level that is set from an expression"
 	laterComment     = "a versioned comment for a MySQL after 8.4.0"
+	uncachedLogin    = "the first login after a restart of MySQL"
+	leakedStatement  = "the limit on prepared statements in MySQL"
 	manyConnections  = "the limit on connections to MySQL"
 	innerCommit      = "a request that commits and then leaves writes or row locks open"
 	timeAsDigits     = "arithmetic on a MySQL time without INTERVAL"
@@ -226,6 +228,11 @@ var behaviours = &declared.List{
 		{Support: declared.Fatal, Names: "TLS in MySQL, a packet of 16 MB in MySQL", Reason: "the connection cannot be read"},
 		{Support: declared.Untested, Names: "the use of * in two MySQL databases",
 			Reason: "each database has its own tables, but here all names that the schema lacks lead to one"},
+		{Support: declared.Listed, Names: uncachedLogin,
+			Reason: "a real server has then forgotten the password's hash, and refuses a client that uses neither TLS nor its RSA key"},
+		{Support: declared.Listed, Names: leakedStatement,
+			Reason: "a session keeps several of one kind; if it goes on, all clients fail after 16,382, so bind the values, or close them",
+			Faults: []string{"contention"}, Assumption: "no prepared statement leaks"},
 		{Support: declared.Listed, Names: manyConnections, Reason: "it is 1000 here, but by default a real server admits 151",
 			Faults: evidence.Races, Assumption: "the limit on connections is raised"},
 		{Support: declared.Listed, Names: severalAddresses,

@@ -116,6 +116,7 @@ func (d *driver) logIn(wall, monotonic time.Duration) (answer []byte, err error)
 	}
 	if d.login.Scrambled {
 		answer = wire.AcceptScramble(answer)
+		behaviours.CheckIf(d.HasRestarted(), d.Current().UseOfServer(), uncachedLogin)
 	}
 	d.thread, d.database, d.login = rows[0][0], d.login.Database, nil
 	return answer, nil

@@ -54,7 +54,7 @@ func (c *Call) versionsByMilliseconds(t *tableWrites) bool {
 var (
 	unixMilliseconds = regexp.MustCompile(`^\d{13}$`)
 	// isoMilliseconds matches the time of a BSON date or of JavaScript's Date, and captures its seconds.
-	isoMilliseconds = regexp.MustCompile(`\dT\d\d:\d\d:(\d\d\.\d{3})(\D|$)`)
+	isoMilliseconds = regexp.MustCompile(`\d[T ]\d\d:\d\d:(\d\d\.\d{3})(\D|$)`)
 	// serverMilliseconds matches SQL that rounds the server's clock.
 	serverMilliseconds = regexp.MustCompile(`(?i)(now|sysdate|timestamp(tz)?) ?\(3\)|date_trunc ?\('millisecond`)
 )

@@ -88,6 +88,9 @@ func (s *Server) sessionWithID(id int) *Session {
 	return nil
 }
 
+// HasRestarted reports whether its server has done so in this run.
+func (x *Session) HasRestarted() bool { return x.server.node.Lives() > 0 }
+
 // Number returns the session's position in the run, from 1.
 func (x *Session) Number() int { return 1 + slices.Index(x.server.sessions, x) }
 

@@ -32,6 +32,7 @@ const (
 	timeAsOrder      = "the order of ZooKeeper nodes by ctime or mtime"
 	mergedEvents     = "creations and deletions that a ZooKeeper watch merges"
 	growingValue     = "a ZooKeeper value that grows to its size limit"
+	invalidPath      = "the work after a create with a path that ZooKeeper refuses"
 	earlyRequest     = "a request to ZooKeeper before its handshake"
 	missedChange     = "a value that a ZooKeeper watch misses"
 	growingBatch     = "a longer ZooKeeper multi with an operation for each child of a node or item of a list"
@@ -157,6 +158,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: mergedEvents,
 			Reason: "several can come between an event and the next read; handle all that the read shows, and do not count events",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
+		{Support: declared.Untested, Names: invalidPath, Unprovoked: true,
+			Reason: "the path has an empty part, a dot as a part, or a character such as an emoji, so every try fails"},
 		{Support: declared.Untested, Names: earlyRequest, Unprovoked: true,
 			Reason: "it ends the connection; a real server does so too, unless it can read the request as a handshake"},
 		raftconn.GrowingValue(growingValue, "1 MB"),

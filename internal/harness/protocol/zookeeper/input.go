@@ -84,6 +84,7 @@ func (c *conn) checkOptions(r *evidence.Request, op operation) {
 	case op.code == opAuth:
 		options.Check(c.everywhere(), options.WithValue("auth scheme", op.scheme))
 	}
+	behaviours.CheckIf(op.code.creates() && !isValidPath(op.path+op.suffix()), c.everywhere(), invalidPath)
 	configures := op.path == reserved+"/config" || strings.HasPrefix(op.path, reserved+"/quota/")
 	if configures && op.code.writesNode() && op.code != opCheck {
 		options.Check(c.everywhere(), "write under /zookeeper")
@@ -91,6 +92,14 @@ func (c *conn) checkOptions(r *evidence.Request, op operation) {
 	for _, part := range op.parts {
 		c.checkOptions(r, part)
 	}
+}
+
+// suffix stands for what the server appends to the path of a new node.
+func (op operation) suffix() string {
+	if op.isSequential() {
+		return "0"
+	}
+	return ""
 }
 
 func (c *conn) checkValues(r *evidence.Request, changes []change) {

@@ -218,6 +218,17 @@ func TestWhatARealServerRefusesIsListed(t *testing.T) {
 	}, wiretest.Omissions(log))
 }
 
+func TestCreateWithAnInvalidPathIsUntested(t *testing.T) {
+	for _, c := range []struct {
+		want, path string
+		mode       int
+	}{{"path", "/room-🎉", ephemeral}, {"path", "/a//b", ephemeral}, {"", "/room-é", ephemeral}, {"", "/", ephemeral + sequential}} {
+		wiretest.RequireUntested(t, c.want, simulate(t, "", func(p *guesttest.Process) {
+			connect(t, p, "n1", longTimeout).call(creation(create, c.path, "", c.mode))
+		}))
+	}
+}
+
 func TestACLReachesTheRequestsThatItWouldRefuse(t *testing.T) {
 	log := simulate(t, "", func(p *guesttest.Process) {
 		const allButDelete = 23
