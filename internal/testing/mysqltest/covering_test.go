@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -90,6 +91,7 @@ func TestSharedLockThatAnIndexCoversIsNamed(t *testing.T) {
 
 // The manual, "Fractional Seconds in Time Values": a value is rounded to the precision of its column.
 func TestLeaseThatIsReleasedByItsUnroundedTimeIsNamed(t *testing.T) {
+	pinned.Only(t)
 	const schema = `CREATE TABLE leases (name char(9) PRIMARY KEY, owner char(9), at datetime); INSERT INTO leases (name) VALUES ('job');
 		CREATE TABLE runs (n int); INSERT INTO runs VALUES (0)`
 	for stored, want := range map[string]bool{"2006-01-02 15:04:05.000000": true, time.DateTime: false} {
