@@ -104,7 +104,7 @@ func (d *discovery) adoptMigration(m migration) bool {
 			d.Gaps = append(slices.Clip(d.Gaps), d.migrationGap(m, runner.Gap{What: "interrupted or concurrent migrations",
 				Reason:     "every run starts with the tables and rows that one copy's migration has left",
 				Faults:     append([]string{experiment.Contention.Test.ID}, evidence.Interruptions...),
-				Assumption: "no migration stops halfway or meets another"}))
+				Assumption: "no migration stops halfway or meets another copy"}))
 			return true
 		}
 		// It drops what it finds, or repeats the whole start-up, wherever the migration is taken to end.

@@ -1,5 +1,5 @@
 -- cmsgpack.pack and cmsgpack.unpack, after the MessagePack specification.
--- Fractions and numbers beyond 64 bits are always packed as float 64.
+-- Fractions and numbers beyond 64 bits are packed as float 32 if that loses nothing, as in Redis.
 local cmsgpack = {}
 do
   local char, floor = string.char, math.floor
@@ -9,8 +9,19 @@ do
     return bigEndian(floor(n / 256), size - 1) .. char(n % 256)
   end
 
+  -- float32 returns the bits of a positive number, or nil if it has none.
+  local function float32(n)
+    if n == 1 / 0 then return 255 * 2^23 end
+    local _, exponent = math.frexp(n)
+    exponent = math.max(exponent, -125)
+    local significand = n * 2^(24 - exponent)
+    if exponent <= 128 and significand == floor(significand) then return (exponent + 125) * 2^23 + significand end
+  end
+
   local function packNumber(n)
-    if n ~= floor(n) or math.abs(n) >= 2^63 and math.abs(n) < math.huge then
+    if n ~= floor(n) or math.abs(n) >= 2^63 then
+      local bits = float32(math.abs(n))
+      if bits then return char(0xca) .. bigEndian((n < 0 and 2^31 or 0) + bits, 4) end
       local mantissa, exponent = math.frexp(math.abs(n))
       local fraction = mantissa * 2^53 - 2^52
       local top = (n < 0 and 2^15 or 0) + (exponent + 1022) * 16 + floor(fraction / 2^48)
@@ -67,8 +78,10 @@ do
     local top, unit = readInteger(2), 2^(15 - exponentBits)
     local fraction = (top % unit + readInteger(size - 2) / 256^(size - 2)) / unit
     local exponent = floor(top % 2^15 / unit)
-    if exponent == 0 then return 0 end
-    return (top >= 2^15 and -1 or 1) * (1 + fraction) * 2^(exponent + 1 - 2^(exponentBits - 1))
+    local sign, bias = top >= 2^15 and -1 or 1, 2^(exponentBits - 1) - 1
+    if exponent == 0 then return sign * fraction * 2^(1 - bias) end
+    if exponent > 2 * bias and fraction == 0 then return sign / 0 end
+    return sign * (1 + fraction) * 2^(exponent - bias)
   end
 
   local function readTable(size, keyed)

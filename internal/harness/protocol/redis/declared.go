@@ -42,6 +42,7 @@ const (
 	timeAsEntryID      = "the current time as the ID of a Redis stream entry"
 	timeAsVersion      = "a time in seconds or milliseconds as the version of a Redis key"
 	immediateWait      = "a WAIT inside a Redis transaction"
+	missingInfo        = "the other fields of INFO in Redis"
 	foreignWait        = "a WAIT on another Redis connection than that of the write"
 	openPattern        = "other Redis keys that match a pattern"
 	longUnpack         = "a Redis script that unpacks 8000 items after a write"
@@ -211,6 +212,9 @@ var behaviours = &declared.List{
 			Reason: "pairs, next and cjson.encode have indexes ascending and other keys in order of insertion here, but not there"},
 		{Support: declared.Untested, Names: redistap.TableLength,
 			Reason: "#, unpack and the table functions go to the greatest index here, but may stop at any nil there; store false instead"},
+		{Support: declared.Listed, Names: missingInfo,
+			Reason: "here it has only the release, mode, role, uptime, run ID, eviction policy, loading and connected replicas, " +
+				"so code that depends on another field does not run"},
 		{Support: declared.Listed, Names: redistap.CaughtWrite,
 			Reason: "an injected error fails the whole request, but with a full disk or on a replica the script goes on, " +
 				"and the error of redis.pcall counts as true; use redis.call",

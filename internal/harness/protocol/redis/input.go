@@ -199,6 +199,8 @@ func (c *conn) checkWait(r *evidence.Request, name string, result redistap.Resul
 // checkReply is for a request of a copy.
 func (c *conn) checkReply(r *evidence.Request, name string) {
 	use := declared.Use{Client: c.client, Service: r.Service}
+	// No line of the program is behind the INFO with which a client library waits for a new connection to be ready.
+	behaviours.CheckIf(r.TellsReplicas && len(r.Caller.Stack) > 0, use, missingInfo)
 	switch name {
 	case "PUBLISH":
 		behaviours.Check(use, published)

@@ -133,6 +133,16 @@ func TestWaitThatCannotBlockIsUntested(t *testing.T) {
 	}
 }
 
+// On Redis 8.8, a restart guard that rdb_last_load_keys_loaded had turned off let a second holder in.
+func TestInfoIsListedUnlessOnlyALibraryAsksForIt(t *testing.T) {
+	for isAnonymous, want := range map[bool]string{false: "other fields of INFO", true: ""} {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
+			p.Anonymous = isAnonymous
+			p.Exchange("r1:6379", resp.Strings("INFO"))
+		}))
+	}
+}
+
 func TestClientIDIsListed(t *testing.T) {
 	wiretest.RequireListed(t, "CLIENT ID", sendAll(t, "CLIENT ID"))
 	wiretest.RequireListed(t, "", sendAll(t, "CLIENT GETNAME"))

@@ -192,7 +192,7 @@ func TestMigrationUnderAStartUpLockMattersOnlyIfThatIsNamed(t *testing.T) {
 	target.System, target.Program.Requests = redis.SetNX{}, []string{guesttest.Request("POST /pay")}
 	gaps := fmt.Sprint(requireCorrect(t, target, "pauses").NotTested)
 	require.Contains(t, gaps, "concurrent migrations")
-	require.Contains(t, gaps, "no migration stops halfway or meets another")
+	require.Contains(t, gaps, "no migration stops halfway or meets another copy")
 	target.Program.Lock = []string{"start"}
 	require.Contains(t, fmt.Sprint(test(t, target, "pauses").NotTested), "under a lock on another server")
 }
