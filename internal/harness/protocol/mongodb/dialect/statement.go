@@ -197,7 +197,8 @@ func (s Statement) ShowsOrderOfGroups(results int) bool {
 }
 
 func usesPosition(group bson.D) bool {
-	return slices.ContainsFunc([]string{"$first", "$last", "$firstN", "$lastN", "$push"}, func(name string) bool { return mentions(group, name) })
+	isUsed := func(accumulator string) bool { return mentions(group, accumulator) }
+	return slices.ContainsFunc([]string{"$first", "$last", "$firstN", "$lastN", "$push"}, isUsed)
 }
 
 // WalksGraph reports whether an aggregation has a $graphLookup.
