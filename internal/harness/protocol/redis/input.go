@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
@@ -199,8 +201,8 @@ func (c *conn) checkWait(r *evidence.Request, name string, result redistap.Resul
 // checkReply is for a request of a copy.
 func (c *conn) checkReply(r *evidence.Request, name string) {
 	use := declared.Use{Client: c.client, Service: r.Service}
-	// No line of the program is behind the INFO with which a client library waits for a new connection to be ready.
-	behaviours.CheckIf(r.TellsReplicas && len(r.Caller.Stack) > 0, use, missingInfo)
+	c.first = cmp.Or(c.first, r)
+	behaviours.CheckIf(r.TellsReplicas && !c.goesOnWithHandshake(r), use, missingInfo)
 	switch name {
 	case "PUBLISH":
 		behaviours.Check(use, published)
@@ -209,6 +211,16 @@ func (c *conn) checkReply(r *evidence.Request, name string) {
 		isAlone := primary.Name() == c.endpoint.Name && len(primary.Handler().(*redis.Node).Replicas(primary)) == 0
 		behaviours.CheckIf(isAlone && !r.Failed, use, replicaReads)
 	}
+}
+
+// goesOnWithHandshake reports whether a library sends a request by itself, as some do with INFO to see that a new connection is
+// ready. No line of the program is behind it, or one that has already entered the library elsewhere for the connection's first request.
+func (c *conn) goesOnWithHandshake(r *evidence.Request) bool {
+	entry := func(q *evidence.Request) []guest.Site {
+		sites := q.Caller.Library.Sites()
+		return sites[max(0, len(sites)-1):]
+	}
+	return len(r.Caller.Stack) == 0 || slices.Equal(c.first.Caller.Stack, r.Caller.Stack) && !slices.Equal(entry(c.first), entry(r))
 }
 
 // deployment holds the first name under which the copies of a run have reached each server, key and master.

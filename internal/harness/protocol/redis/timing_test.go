@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -135,10 +136,24 @@ func TestWaitThatCannotBlockIsUntested(t *testing.T) {
 
 // On Redis 8.8, a restart guard that rdb_last_load_keys_loaded had turned off let a second holder in.
 func TestInfoIsListedUnlessOnlyALibraryAsksForIt(t *testing.T) {
-	for isAnonymous, want := range map[bool]string{false: "other fields of INFO", true: ""} {
-		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
-			p.Anonymous = isAnonymous
-			p.Exchange("r1:6379", resp.Strings("INFO"))
+	from := func(line int, library guest.Frames) guest.Caller {
+		return guest.Caller{Stack: []guest.Site{{File: "job", Line: line}}, Library: library}
+	}
+	for _, c := range []struct {
+		want            string
+		handshake, info guest.Caller
+	}{
+		{"other fields of INFO", from(1, "connect:7\ninfo:3"), from(1, "send:9\ninfo:3")},
+		{"other fields of INFO", from(1, "connected:5"), from(2, "info:3")},
+		{"", from(1, "connected:5"), from(1, "info:3\nconnected:8")},
+		{"", guest.Caller{}, guest.Caller{}},
+	} {
+		wiretest.RequireListed(t, c.want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
+			conn := p.Dial("r1:6379")
+			require.NoError(t, conn.Write([]byte(resp.Strings("CLIENT", "SETNAME", "job")), c.handshake))
+			p.Sleep(time.Second)
+			require.NoError(t, conn.Write([]byte(resp.Strings("INFO")), c.info))
+			p.Sleep(time.Second)
 		}))
 	}
 }
