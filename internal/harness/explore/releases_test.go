@@ -31,13 +31,18 @@ func TestCodeForALaterRedisIsAnAssumption(t *testing.T) {
 // On Redis 8.8, a partitioned primary had connected_slaves:0 after 60 s, and such a worker got its lock beside a rival.
 func TestWaitForTheConnectedReplicasIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
-	for policy, want := range map[string]bool{"as connected": true, "if connected": true, "fixed": false, "refuses": false} {
+	for policy, want := range map[string]bool{
+		"as connected": true, "if connected": true, "as connected, after a fixed one": true, "fixed": false, "refuses": false,
+	} {
 		o := test(t, func(p proc) {
+			if strings.HasSuffix(policy, "a fixed one") {
+				p.Redis("WAIT", 1, 100)
+			}
 			recipe.Job{Acquire: func(p proc) bool {
 				switch isAlone := strings.Contains(p.Exchange("r1:6379", resp.Strings("INFO")), "connected_slaves:0"); {
 				case isAlone && policy == "refuses":
 					return false
-				case isAlone && policy == "as connected":
+				case isAlone && strings.HasPrefix(policy, "as connected"):
 					return recipe.SetNX(p) && p.Redis("WAIT", 0, 100) != guesttest.Failed
 				case isAlone && policy == "if connected":
 					return recipe.SetNX(p)

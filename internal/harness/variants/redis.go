@@ -22,16 +22,18 @@ func onNewestRedis(x *runner.Runner, found discover.Result) []runner.Gap {
 
 // withLostReplicas finds the programs that wait for as many replicas as the primary has. In the planned partitions it still counts them.
 func withLostReplicas(x *runner.Runner, found discover.Result) []runner.Gap {
-	awaits := func(q *evidence.Request) bool { return q.AwaitsReplicas }
+	waitsIn := func(r *runner.Run) int {
+		return len(slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool { return !q.AwaitsReplicas }))
+	}
 	for _, p := range found.Faulted() {
 		asks := p.Solo != nil && slices.ContainsFunc(p.Solo.Requests, func(q *evidence.Request) bool { return q.TellsReplicas })
-		if !asks || !slices.ContainsFunc(p.Solo.Requests, awaits) {
+		if !asks || waitsIn(p.Solo) == 0 {
 			continue
 		}
 		target := p.Target
 		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), protocol.LostReplicas)
 		alone := x.Simulate(&target, p.Solo.Case, runner.MaxEvents)
-		if !slices.ContainsFunc(alone.Requests, awaits) && (len(alone.Holds) > 0 || !alone.IsWhole()) {
+		if waitsIn(alone) < waitsIn(p.Solo) && (len(alone.Holds) > 0 || !alone.IsWhole()) {
 			return []runner.Gap{{What: "a Redis primary that has lost its replicas",
 				Reason: "it does so after 60 s of a partition, or when their link breaks, and the program then waits for none; " +
 					"give WAIT a fixed number",

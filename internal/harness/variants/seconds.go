@@ -34,25 +34,35 @@ const earlyPhase, latePhase = 20 * time.Millisecond, 520 * time.Millisecond
 
 // studyRounding repeats two operations in series, early and late in a second, if the first stores a time in whole seconds.
 func (t repeats) studyRounding(first, second discover.Operation) []runner.Gap {
-	series := t.p.Series
-	apart := series.Case(slices.Concat(first.StepsOn(0), second.StepsOn(1)), series.Slot)
-	write, gap := storesWholeSecond(first.Alone, false), roundedUpGap
-	if write == nil || !passesTime(t.p, first.Alone, second.Alone) {
-		write, gap = leasesByWholeSecond(first.Alone), roundedLeaseGap
-	}
-	if write == nil || apart.Lateness != nil || apart.Faults != nil {
+	apart := t.p.Series.Case(slices.Concat(first.StepsOn(0), second.StepsOn(1)), t.p.Series.Slot)
+	if apart.Lateness != nil || apart.Faults != nil {
 		return nil
 	}
-	usual := series.Run(t.x, apart)
+	if write := storesWholeSecond(first.Alone, false); write != nil && passesTime(t.p, first.Alone, second.Alone) {
+		roundsUp := func(late *runner.Run) bool { return storesWholeSecond(late, true) != nil }
+		if gaps := t.compareHalves(roundedUpGap, apart, write, roundsUp); gaps != nil {
+			return gaps
+		}
+	}
+	if acquire := leasesByWholeSecond(first.Alone); acquire != nil { // A deadline does not show whether it was rounded.
+		return t.compareHalves(roundedLeaseGap, apart, acquire, func(*runner.Run) bool { return true })
+	}
+	return nil
+}
+
+// compareHalves runs a case with a write in each half of a second. The earlier run is spared unless the later one matters.
+func (t repeats) compareHalves(gap runner.Gap, c runner.Case, write *evidence.Request, matters func(late *runner.Run) bool) []runner.Gap {
+	series := t.p.Series
+	usual := series.Run(t.x, c)
 	i := slices.IndexFunc(usual.Requests, func(q *evidence.Request) bool { return q.Signature() == write.Signature() })
 	if i < 0 || !usual.IsWhole() {
 		return nil
 	}
 	at := func(phase time.Duration) runner.Case {
-		return apart.Later((phase + time.Second - usual.Requests[i].Executed.At%time.Second).Truncate(time.Millisecond))
+		return c.Later((phase + time.Second - usual.Requests[i].Executed.At%time.Second).Truncate(time.Millisecond))
 	}
 	late := series.Run(t.x, at(latePhase))
-	if gap.Blocking && storesWholeSecond(late, true) == nil {
+	if !matters(late) {
 		return nil
 	}
 	early := series.Run(t.x, at(earlyPhase))

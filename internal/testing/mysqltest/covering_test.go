@@ -93,13 +93,14 @@ func TestSharedLockThatAnIndexCoversIsNamed(t *testing.T) {
 func TestLeaseThatIsReleasedByItsUnroundedTimeIsNamed(t *testing.T) {
 	pinned.Only(t)
 	const schema = `CREATE TABLE leases (name char(9) PRIMARY KEY, owner char(9), at datetime); INSERT INTO leases (name) VALUES ('job');
-		CREATE TABLE runs (n int); INSERT INTO runs VALUES (0)`
+		CREATE TABLE runs (n int, last datetime); INSERT INTO runs (n) VALUES (0)`
 	for stored, want := range map[string]bool{"2006-01-02 15:04:05.000000": true, time.DateTime: false} {
 		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
 			s, now := connect(p), time.Unix(0, int64(p.Wall())).UTC()
 			const free = "name = 'job' AND (owner IS NULL OR at < now() - INTERVAL 1 MINUTE)"
 			if s.orExit("UPDATE leases SET owner = '%s', at = '%s' WHERE "+free, p.Name(), now.Format(stored)) == "1" {
-				s.orExit("UPDATE runs SET n = n + 1")
+				s.orExit("SELECT last FROM runs") // A time in the data that is never rounded up must not hide the lease's.
+				s.orExit("UPDATE runs SET n = n + 1, last = '%s'", now.Format(time.DateTime))
 				s.orExit("UPDATE leases SET owner = NULL WHERE name = 'job' AND owner = '%s' AND at = '%s'", p.Name(), now.Format(time.DateTime))
 			}
 		})}

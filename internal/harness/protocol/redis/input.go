@@ -214,13 +214,13 @@ func (c *conn) checkReply(r *evidence.Request, name string) {
 }
 
 // goesOnWithHandshake reports whether a library sends a request by itself, as some do with INFO to see that a new connection is
-// ready. No line of the program is behind it, or one that has already entered the library elsewhere for the connection's first request.
+// ready. The program's line behind it has then entered the library elsewhere, for the connection's first request.
 func (c *conn) goesOnWithHandshake(r *evidence.Request) bool {
 	entry := func(q *evidence.Request) []guest.Site {
 		sites := q.Caller.Library.Sites()
 		return sites[max(0, len(sites)-1):]
 	}
-	return len(r.Caller.Stack) == 0 || slices.Equal(c.first.Caller.Stack, r.Caller.Stack) && !slices.Equal(entry(c.first), entry(r))
+	return slices.Equal(c.first.Caller.Stack, r.Caller.Stack) && !slices.Equal(entry(c.first), entry(r))
 }
 
 // deployment holds the first name under which the copies of a run have reached each server, key and master.

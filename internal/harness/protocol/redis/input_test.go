@@ -32,28 +32,30 @@ func send(t *testing.T, version string, args ...string) (reply string, log *evid
 
 func TestUndeclaredInputIsListed(t *testing.T) {
 	for command, want := range map[string]string{
-		"SET k novel nx PX 5":                       "",
-		"SET k v IFEQ novel":                        "",
-		"ZADD k NX inf novel":                       "",
-		"XADD k MAXLEN ~ 5 * novel v":               "",
-		"XREADGROUP GROUP g c STREAMS novel >":      "",
-		"CLIENT SETINFO lib-name x":                 "",
-		"SET k v PX 5 IFDEQ secret":                 "the Redis option SET IFDEQ",
-		"XADD k MAXLEN ~ 5 ACKED * f v":             "the Redis option XADD ACKED",
-		"ZUNIONSTORE k 2 a b AGGREGATE COUNT":       "the Redis option ZUNIONSTORE COUNT",
-		"XADD k MAXLEN 0 * f v":                     "",
-		"XADD k MAXLEN ~ 0 * f v":                   "approximate trimming of a Redis stream",
-		"OBJECT IDLETIME k":                         "the Redis command OBJECT IDLETIME",
-		"EVAL redis.pcall('set','k','v','novel') 0": "the Redis option SET NOVEL",
-		"EVAL return{double=1} 0":                   "a RESP 3 table that a Redis script returns",
+		"SET k novel nx PX 5":                  "",
+		"SET k v IFEQ novel":                   "",
+		"ZADD k NX inf novel":                  "",
+		"XADD k MAXLEN ~ 5 * novel v":          "",
+		"XREADGROUP GROUP g c STREAMS novel >": "",
+		"CLIENT SETINFO lib-name x":            "",
+		"SET k v PX 5 IFDEQ secret":            "the Redis option SET IFDEQ",
+		"XADD k MAXLEN ~ 5 ACKED * f v":        "the Redis option XADD ACKED",
+		"ZUNIONSTORE k 2 a b AGGREGATE COUNT":  "the Redis option ZUNIONSTORE COUNT",
+		"XADD k MAXLEN 0 * f v":                "",
+		"XADD k MAXLEN ~ 0 * f v":              "approximate trimming of a Redis stream",
+		"OBJECT IDLETIME k":                    "the Redis command OBJECT IDLETIME",
+		"EVAL return{double=1} 0":              "a RESP 3 table that a Redis script returns",
 	} {
 		_, log := send(t, "", strings.Fields(command)...)
 		if want == "" {
 			require.Empty(t, log.Omissions, command)
 		} else {
-			require.Equal(t, map[string]bool{want: true}, wiretest.Omissions(wiretest.Without("catches", wiretest.Without("wording", log))), command)
+			require.Equal(t, map[string]bool{want: true}, wiretest.Omissions(wiretest.Without("wording", log)), command)
 		}
 	}
+	_, log := send(t, "", "EVAL", "redis.pcall('set','k','v','novel')", "0")
+	require.Equal(t, map[string]bool{"the Redis option SET NOVEL": true, "the failure of a write that a Redis script catches": false},
+		wiretest.Omissions(wiretest.Without("wording", log)))
 }
 
 func TestTheModelHasEachDeclaredCommand(t *testing.T) {
@@ -122,7 +124,7 @@ func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
 		{"subscribed", "SUBSCRIBE c|DEL k", "HELLO 3|SUBSCRIBE c|DEL k"},
 		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
 		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
-		{"higher indexes", "EVAL cjson.encode({[2]=1}) 0", "EVAL cjson.encode({1,cjson.null,3}) 0"},
+		{"higher indexes", "EVAL cjson.encode({{a=1},{[1]=1,[3]=1}}) 0", "EVAL cjson.encode({1,cjson.null,3}) 0"},
 		{"catches", "EVAL redis.pcall('del','k') 0", "EVAL redis.pcall('get','k')redis.call('del','k') 0"},
 		{"catches", "EVAL pcall(redis.call,'del','k') 0", "EVAL pcall(error)redis.call('del','k') 0"},
 		{"catches", "EVAL xpcall(function()redis.call('del','k')end,type) 0", "EVAL xpcall(error,type)redis.call('del','k') 0"},

@@ -50,7 +50,7 @@ func TestOrderThatIsNotSimulatedIsListed(t *testing.T) {
 		{"table", script("local t={} rawset(t,2,1) rawset(t,1,1) pairs(t)"), script("local t={} rawset(t,1,1) rawset(t,2,1) pairs(t)"), ""},
 		{"table", script("next({[0]=1,1})"), script("next({[7]=1})"), ""},
 		{"table", script("for _ in next,{a=1,b=1} do end"), script("for _ in next,{1,2} do end"), ""},
-		{"table", script("cjson.encode({{a=1,b=1}})"), script("cjson.encode({{a=1},{[1]=1,[3]=1}})"), ""},
+		{"table", script("cjson.encode({{a=1,b=1}})"), script("cjson.encode({{a=1},{[1]=1,[2]=1}})"), ""},
 		{"table", script("cmsgpack.pack({{[7]=1,[9]=1}})"), script("cmsgpack.pack({{7,9}})"), ""},
 	} {
 		t.Run(c.want, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestOrderThatIsNotSimulatedIsListed(t *testing.T) {
 			wiretest.RequireListed(t, c.want, log)
 			require.False(t, log.Omissions[0].Vital, "most programs only go through all of a listing")
 			_, log = converse(t, c.control, c.option)
-			wiretest.RequireListed(t, "", wiretest.Without("higher indexes", log))
+			wiretest.RequireListed(t, "", log)
 		})
 	}
 }

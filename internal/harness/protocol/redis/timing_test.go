@@ -146,7 +146,7 @@ func TestInfoIsListedUnlessOnlyALibraryAsksForIt(t *testing.T) {
 		{"other fields of INFO", from(1, "connect:7\ninfo:3"), from(1, "send:9\ninfo:3")},
 		{"other fields of INFO", from(1, "connected:5"), from(2, "info:3")},
 		{"", from(1, "connected:5"), from(1, "info:3\nconnected:8")},
-		{"", guest.Caller{}, guest.Caller{}},
+		{"other fields of INFO", guest.Caller{}, guest.Caller{}},
 	} {
 		wiretest.RequireListed(t, c.want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
 			conn := p.Dial("r1:6379")

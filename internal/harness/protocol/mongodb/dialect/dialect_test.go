@@ -55,6 +55,16 @@ func TestRewrite(t *testing.T) {
 		`'aggregate': 'c', 'pipeline': [{'$sort': {'n': 1}}, {'$group': {'_id': 1}}, {'$sort': {'_id': 1}}, {'$sort': {'n': -1, '_id': 1}}]`)
 }
 
+// The manual of $sort: documents with equal values may come in any order, unless a unique field is a part of the sort.
+func TestOnlyTheLastSortOrdersGroups(t *testing.T) {
+	const group, byID, byTotal = `{'$group': {'_id': '$a'}}`, `{'$sort': {'_id': 1}}`, `{'$sort': {'total': 1}}`
+	for stages, want := range map[string]bool{
+		group + "," + byID + "," + byTotal: true, group + "," + byTotal + "," + byID: false, byTotal: false,
+	} {
+		require.Equal(t, want, Statements(parse(t, `'aggregate': 'c', 'pipeline': [`+stages+`]`))[0].ShowsOrderOfGroups(2), stages)
+	}
+}
+
 func requireRewrite(t *testing.T, command, want string) {
 	require.Equal(t, document.Text(parse(t, want)), document.Text(Rewrite(parse(t, command), 5000)))
 }

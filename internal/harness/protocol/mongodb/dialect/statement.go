@@ -185,13 +185,18 @@ func (s Statement) Reshapes() bool {
 
 // ShowsOrderOfGroups reports whether the results of an aggregation can depend on the order of its groups. Only a sort by _id has no ties.
 func (s Statement) ShowsOrderOfGroups(results int) bool {
-	isOpen := false
+	hasGroups, isOpen := false, false
 	for _, stage := range s.Pipeline {
 		if isOpen && (document.Has(stage, "$limit") || document.Has(stage, "$skip") || usesPosition(document.Get[bson.D](stage, "$group"))) {
 			return results > 0
 		}
-		makesGroups := document.Get[any](document.Get[bson.D](stage, "$group"), "_id") != nil || document.Has(stage, "$sortByCount")
-		isOpen = makesGroups || isOpen && !document.Has(stage, "$group") && !document.Has(document.Get[bson.D](stage, "$sort"), "_id")
+		switch {
+		case document.Has(stage, "$group"), document.Has(stage, "$sortByCount"):
+			hasGroups = document.Has(stage, "$sortByCount") || document.Get[any](document.Get[bson.D](stage, "$group"), "_id") != nil
+			isOpen = hasGroups
+		case document.Has(stage, "$sort"):
+			isOpen = hasGroups && !document.Has(document.Get[bson.D](stage, "$sort"), "_id")
+		}
 	}
 	return isOpen && results > 1
 }
