@@ -148,6 +148,8 @@ type Request struct {
 	Borrows bool
 	// Unsettled means that its client has yet to acknowledge or reject that message, and still has it.
 	Unsettled bool
+	// Requeued means that the message has gone back to its queue from this client.
+	Requeued bool
 	// Forfeited is when the broker took that message back, because the client had missed its heartbeats.
 	Forfeited Moment
 	// TakesEntries means that it has taken jobs which have an ID of the server's, and keep that in a redelivery. See [SameEntries].

@@ -13,7 +13,7 @@ import (
 func (t *Trace) DroppedJob(queues evidence.Patterns) *evidence.Request {
 	scope := Scope{Locks: t.spec.Locks, Jobs: queues}
 	for _, o := range t.Operations {
-		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return q.TakesJob(queues) && !q.Borrows })
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return q.TakesJob(queues) && !q.Borrows && !q.Requeued })
 		if i < 0 || scope.owesJob(o) {
 			continue
 		}

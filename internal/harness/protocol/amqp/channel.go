@@ -319,7 +319,7 @@ func (ch *channel) settle(x *call) *failure {
 	for _, d := range ch.unacked[first : last+1] {
 		d.request.Unsettled = false
 		if x.Is("requeue") {
-			d.queue.settles = d.queue.now() + transit
+			d.request.Requeued, d.queue.settles = true, d.queue.now()+transit
 			d.queue.requeue(d.message)
 			continue
 		}
@@ -344,7 +344,7 @@ func (ch *channel) settle(x *call) *failure {
 
 func (ch *channel) requeueAll() {
 	for _, d := range ch.unacked {
-		d.request.Unsettled = false
+		d.request.Unsettled, d.request.Requeued = false, true
 		d.queue.requeue(d.message)
 	}
 	ch.unacked = nil

@@ -116,6 +116,29 @@ func TestJobThatIsSettledAfterAnErrorIsAnAssumption(t *testing.T) {
 	}
 }
 
+func TestJobWhoseLockIsBusyIsLostOnlyIfItIsNotRequeued(t *testing.T) {
+	for reaction, want := range map[string]bool{"basic.ack": true, "basic.nack": false, "basic.recover": false} {
+		require.Equal(t, want, losesJobs(t, "contention", func(p *guesttest.Process) {
+			c := declare(p)
+			c.Call("basic.qos", fields{"count": 1})
+			c.Call("basic.consume", fields{"queue": "q"})
+			for job := c.Receive(); job.Name != amqptest.Ended; job = c.Receive() {
+				switch {
+				case job.Name != "basic.deliver":
+				case p.Redis("SET", "lock", p.Name(), "NX", "PX", 10000) == "OK":
+					p.Redis("SADD", "done", 7)
+					p.Sleep(time.Second)
+					p.Redis("DELEX", "lock", "IFEQ", p.Name())
+					c.Send("basic.ack", fields{"tag": job.Int("tag")})
+				default:
+					p.Sleep(2 * time.Second)
+					c.Send(reaction, fields{"tag": job.Int("tag"), "requeue": reaction != "basic.ack"})
+				}
+			}
+		}, publishOne), reaction)
+	}
+}
+
 func TestRetryThatReachesNoQueueIsAnAssumption(t *testing.T) {
 	for key, want := range map[string]bool{"missing": true, "later": false} {
 		require.Equal(t, want, losesJobs(t, "contention", func(p *guesttest.Process) {
