@@ -13,6 +13,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -74,6 +75,54 @@ func TestDatedKeyIsNamedBehindAMarkerAndAsARecord(t *testing.T) {
 			o := testWith(t, experiment.Everyday, job, conditionalStore)
 			require.Equal(t, named, strings.Contains(o.text, steadyName), "%s: %s", name, layout)
 		}
+	}
+}
+
+// leaseWrittenAs returns a job whose lock is the end of its lease. A rival compares that with the present, each as text in a layout.
+func leaseWrittenAs(end, present string) func(proc) {
+	const acquire = `if (redis.call('hget', KEYS[1], 'until') or '') > ARGV[1] then return 0 end
+		redis.call('hset', KEYS[1], 'until', ARGV[2], 'since', ARGV[3], 'owner', ARGV[4]) return 1`
+	const release = `if redis.call('hget', KEYS[1], 'owner') == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`
+	return recipe.Job{Release: func(p proc) { p.Redis("EVAL", release, 1, recipe.Key, p.Name()) }, Acquire: func(p proc) bool {
+		now := time.Unix(0, int64(p.Wall())).UTC()
+		return p.Redis("EVAL", acquire, 1, recipe.Key, now.Format(present), now.Add(10*time.Second).Format(end), now.Unix(), p.Name()) == "1"
+	}}.Run
+}
+
+// 03:00:10 comes before 15:00:00, and 01/01 before 12/31.
+func TestLeaseThatHoldsOnlyAtTheStartOfAYearIsFound(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const inAfternoon, intoNewYear, monthFirst = "a lease in the afternoon", "a lease that ends in the next day", "01/02/2006 15:04:05"
+	for name, c := range map[string]struct {
+		end, present, gap string
+		want              testreport.Status
+	}{
+		"whole times":        {time.DateTime, time.DateTime, "", testreport.Pass},
+		"12 hours":           {"2006-01-02 03:04:05", time.DateTime, inAfternoon, testreport.Inconclusive},
+		"the month first":    {monthFirst, monthFirst, intoNewYear, testreport.Inconclusive},
+		"only a time of day": {time.TimeOnly, time.TimeOnly, intoNewYear, testreport.Fail}, // A day later, it has not expired.
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := testWith(t, experiment.Everyday, leaseWrittenAs(c.end, c.present))
+			require.Equal(t, c.want, o.Status, o.text)
+			for _, gap := range []string{inAfternoon, intoNewYear} {
+				require.Equal(t, c.gap == gap, strings.Contains(o.text, gap), o.text)
+			}
+		})
+	}
+}
+
+func TestLeaseThatNoOtherHourAcquiresIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for latest, named := range map[time.Duration]bool{time.Hour: true, 24 * time.Hour: false} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if p.Wall()%(24*time.Hour) < latest {
+				leaseWrittenAs(time.DateTime, time.DateTime)(p)
+			}
+		})
+		require.Equal(t, named, strings.Contains(o.text, "no such run has got the lock"), o.text)
 	}
 }
 

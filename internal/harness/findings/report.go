@@ -64,7 +64,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 50
+const PlannerVersion = 51
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {

@@ -66,7 +66,7 @@ type Target struct {
 	OwnIndexes []string
 	// Precision is [WholeMilliseconds], except in the runs that look for what depends on that.
 	Precision Precision
-	// ClocksBehind is how far all wall clocks are set back before the first operation.
+	// ClocksBehind is how far all wall clocks are set back before the first operation. A negative value sets them ahead.
 	ClocksBehind time.Duration
 	// Hostnames holds those of the first copies. Any other is named like its client.
 	Hostnames []string

@@ -114,15 +114,10 @@ var unpaddedGap = runner.Gap{
 func earlyInASecond(x *runner.Runner, found discover.Result) []runner.Gap {
 	const lastShortPhase = 99 * time.Millisecond
 	for _, p := range found.Faulted() {
-		if p.Contended == nil || p.Tick > 0 || p.Solo.Case.Faults != nil {
+		usual, granted, hasLease := rivalAtOnce(p)
+		if !hasLease {
 			continue
 		}
-		h := p.Solo.FirstHold(hasStoredTime)
-		if h == nil {
-			continue
-		}
-		granted := h.Claims[0].Request.Executed.At
-		usual := p.WithRival(p.Solo.Case, h.Lock, granted+granted-p.Solo.RequestedAt(h)+2*runner.Hop)
 		shift := (time.Second + lastShortPhase - granted%time.Second).Truncate(time.Millisecond) % time.Second
 		early := x.Simulate(&p.Target, usual.Later(shift), runner.MaxEvents)
 		gap := unpaddedGap

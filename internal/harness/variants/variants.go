@@ -19,5 +19,5 @@ func Gaps(ctx context.Context, found discover.Result) []runner.Gap {
 		inOtherBuckets(x, found), withDistinctDates(x, found), withHigherNumbers(x, found), withLongerVersions(x, found),
 		withOtherSessions(x, found), withHighLockIndex(x, found), withShortestWaits(x, found), withFreshTags(x, found),
 		onNewestRedis(x, found), withCrowdedStreams(x, found), earlyInASecond(x, found), withLateConfirms(x, found),
-		withLongerTokens(x, found), withLostReplicas(x, found))
+		withLongerTokens(x, found), withLostReplicas(x, found), atOtherHours(x, found))
 }
