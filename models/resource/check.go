@@ -61,18 +61,18 @@ func (o *object) accepts(c Check, q models.WriteRequest) (ok bool, why string) {
 	return true, why
 }
 
-// matches is the check of a conditional write.
+// matches is the check of a conditional write. With both conditions, If-Match comes first (RFC 9110, 13.2.2), and one always fails.
 func (o *object) matches(q models.WriteRequest) (ok bool, why string) {
 	const failed = "412 Precondition Failed"
 	switch {
-	case q.IfNoneMatch && !o.now.Exists():
-		return true, "If-None-Match"
-	case q.IfNoneMatch:
+	case q.IfMatch != "" && !o.now.Exists():
+		return false, "404 Not Found"
+	case q.IfNoneMatch && o.now.Exists():
 		return false, failed
+	case q.IfNoneMatch:
+		return true, "If-None-Match"
 	case q.IfMatch == "":
 		return true, ""
-	case !o.now.Exists():
-		return false, "404 Not Found"
 	case q.IfMatch != Tag(o.now.Value) && q.IfMatch != "*":
 		return false, failed
 	}

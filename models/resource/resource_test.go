@@ -102,6 +102,18 @@ func TestConditionalWrites(t *testing.T) {
 	require.Equal(t, []string{missing.Why, made.Why, failed.Why, matched.Why, failed.Why, "", matched.Why}, why)
 }
 
+// RFC 9110, 13.2.2. SeaweedFS 4.18 refuses such a write too.
+func TestWriteWithBothConditionsIsAlwaysRefused(t *testing.T) {
+	t.Parallel()
+	create := models.WriteRequest{Object: "doc", Value: "draft", IfNoneMatch: true, Base: -1}
+	both := create
+	both.IfMatch = resource.Tag(create.Value)
+	answers, _ := ask(t, resource.Store{Called: "doc", Check: resource.IfMatch}, both, create, both)
+	require.Equal(t, []any{
+		models.Written{Why: "404 Not Found"}, models.Written{OK: true, Why: "If-None-Match"}, models.Written{Why: "412 Precondition Failed"},
+	}, answers)
+}
+
 // TestGap: a write that has passed the check is applied, and its token seen, only
 // after the gap.
 func TestGap(t *testing.T) {
