@@ -52,12 +52,16 @@ type lockDelay time.Duration
 
 func (d *lockDelay) UnmarshalJSON(text []byte) error {
 	const mostSeconds = 1000
-	var written string
+	var written any
 	err := json.Unmarshal(text, &written)
-	if err == nil {
+	switch written := written.(type) {
+	case nil: // The default stays.
+	case string:
 		*(*time.Duration)(d), err = time.ParseDuration(written)
-	} else {
-		err = json.Unmarshal(text, (*time.Duration)(d))
+	case float64:
+		*d = lockDelay(written)
+	default:
+		*d = 0
 	}
 	if *d < mostSeconds {
 		*d *= lockDelay(time.Second)
