@@ -68,7 +68,7 @@ func soloAtOtherTimes(x *runner.Runner, p *discover.Profile, solo runner.Case, f
 	target.ClocksBehind = firstPart.Truncate(unit) + unit
 	runs := []*runner.Run{x.Simulate(&target, solo, runner.MaxEvents)}
 	periods := slices.Sorted(maps.Values(p.Baseline.Periods))
-	if len(periods) == 0 && len(updatesIn(runs[0])) == 0 {
+	if len(periods) == 0 && len(workIn(runs[0])) == 0 {
 		periods = append(periods, nextDay.Truncate(unit)+unit)
 	}
 	for _, period := range periods {

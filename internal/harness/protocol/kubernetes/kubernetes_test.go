@@ -118,6 +118,17 @@ func TestMarkersShowWorkBeyondTheLease(t *testing.T) {
 	}
 }
 
+// A cluster's heartbeats of a whole day are too many events for one run.
+func TestHolderWithOnlyMarkersNeedsNoRunOnTheNextDay(t *testing.T) {
+	report := testHolder(t, func(p *guesttest.Process) {
+		p.Log("lock: acquired job")
+		p.Sleep(time.Second)
+		p.Log("lock: release job")
+	})
+	require.NotEmpty(t, report.Gaps)
+	require.NotContains(t, fmt.Sprint(report.Gaps), "a run at another time")
+}
+
 func TestInvisibleWorkIsInconclusive(t *testing.T) {
 	blocking := map[string]bool{}
 	for _, gap := range testHolder(t, func(p *guesttest.Process) { p.Sleep(time.Second) }).Gaps {
