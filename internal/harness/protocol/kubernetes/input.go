@@ -32,6 +32,9 @@ var schema = pb.Schema{
 		7: "preferredHolder"},
 }
 
+// initialNamespaces are in every cluster.
+var initialNamespaces = []string{"default", "kube-node-lease", "kube-public", "kube-system"}
+
 // checkInput is for a request that is served.
 func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byte, op operation) {
 	use, query, l := declared.Use{Client: c.Client, Request: r}, request.URL.Query(), op.lease
@@ -51,7 +54,9 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 	values.CheckIf(request.Header.Get("Content-Type") != "" && op.contentType != l.mediaType, use, "Content-Type")
 	values.CheckIf(!slices.Contains([]string{"", "Ignore", "Warn", "Strict"}, query.Get("fieldValidation")), use, "fieldValidation")
 	values.CheckIf(!manager.MatchString(query.Get("fieldManager")), use, "fieldManager")
-	behaviours.CheckIf(!namespaceName.MatchString(op.namespace), use, invalidNamespace)
+	isValid := namespaceName.MatchString(op.namespace)
+	behaviours.CheckIf(!isValid, use, invalidNamespace)
+	behaviours.CheckIf(isValid && !slices.Contains(initialNamespaces, op.namespace), use, ownNamespace)
 	behaviours.CheckIf(l.version != "" && !c.cluster.versions[sentVersion{c.Client.Process().Name(), l.version}], use, inventedVersion)
 	checkMetadata(use, l)
 	for _, value := range l.labels {

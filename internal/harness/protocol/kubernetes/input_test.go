@@ -36,6 +36,15 @@ func TestWhatARealServerRefusesIsUntested(t *testing.T) {
 	}
 }
 
+// A new kube-apiserver 1.34.3 answers 404 only for the first.
+func TestNamespaceThatMayNotExistIsListed(t *testing.T) {
+	for namespace, want := range map[string]string{"locks": "nobody has created", "default": "", "kube-system": ""} {
+		wiretest.RequireListed(t, want, simulate(t, func(p *guesttest.Process) {
+			send(p, "POST", strings.Replace(leases, "default", namespace, 1), `{"metadata":{"name":"job"}}`)
+		}))
+	}
+}
+
 func TestEmptyMetadataIsDroppedAndKeepsTheVersion(t *testing.T) {
 	for added, isKept := range map[string]bool{`"finalizers":[],"annotations":{}`: false, `"annotations":{"a":""}`: true} {
 		simulate(t, func(p *guesttest.Process) {

@@ -57,6 +57,7 @@ const (
 	invalidTags     = "object tags that S3 does not allow"
 	foreignClass    = "a storage class in a store that is not Amazon's"
 	revivedInS3     = "a PUT with If-Match that finds its object deleted"
+	unlistedInS3    = "AccessDenied or NoSuchBucket for a missing object in S3"
 	missingInS3     = "412 for If-Match on a missing object in S3"
 	wrongDigest     = "a Content-MD5 or checksum that is not that of the upload to S3"
 	longKey         = "a key of over 1024 bytes in S3"
@@ -204,6 +205,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: oddMetadata, Reason: "it is stored here, but SeaweedFS drops it",
 			Faults: evidence.Races, Assumption: "the server keeps all metadata"},
 		{Support: declared.Listed, Names: missingInS3, Reason: "it gets 404 here, as Amazon documents, but SeaweedFS answers 412"},
+		{Support: declared.Listed, Names: unlistedInS3,
+			Reason: "the program creates it after NoSuchKey, which Amazon sends only if the bucket exists and the caller has s3:ListBucket"},
 		{Support: declared.Listed, Names: revivedInS3,
 			Reason: "it is refused here and by Amazon, but some releases of MinIO create the object again; keep it, and mark it as done",
 			Faults: evidence.Races, Assumption: "the store refuses If-Match on a missing object"},

@@ -320,6 +320,7 @@ func (c *conn) served(x *call) {
 			r.Reply = "refused"
 		}
 		r.SignedRead, r.Missed = x.write.Strict, c.logOf(x).value == nil
+		c.logOf(x).missed[r.Client] = r.SignedRead && r.Missed
 		if r.Missed {
 			r.Items, effect.Absent = "not found", c.hasClaims(x)
 		}

@@ -30,6 +30,8 @@ type objectLog struct {
 	compressible bool
 	// trustsTag is the set of the clients whose last read had If-None-Match.
 	trustsTag map[string]bool
+	// missed is the set of the clients whose last signed read has not found it.
+	missed map[string]bool
 	// ownTag holds the ETag in the reply to each client's last write, unless it has read since.
 	ownTag map[string]string
 	// tag is the ETag of the last write.
@@ -49,7 +51,7 @@ type objectLog struct {
 func (c *conn) logOf(x *call) *objectLog {
 	if c.state.objects[x.write.Object] == nil {
 		c.state.objects[x.write.Object] = &objectLog{
-			copies: map[string]ownCopy{}, trustsTag: map[string]bool{}, ownTag: map[string]string{},
+			copies: map[string]ownCopy{}, trustsTag: map[string]bool{}, missed: map[string]bool{}, ownTag: map[string]string{},
 		}
 	}
 	return c.state.objects[x.write.Object]
@@ -84,6 +86,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if x.readOnly {
 		return
 	}
+	behaviours.CheckIf(!x.write.Delete && log.missed[x.request.Client], use, unlistedInS3)
 	behaviours.CheckIf(!x.write.Delete && c.state.versions[reader{x.request.Client, x.write.Object}].mayBeTruncated, use, truncatedBody)
 	posts := x.http.Method == http.MethodPost && x.condition() == ""
 	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {

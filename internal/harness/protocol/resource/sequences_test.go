@@ -72,6 +72,9 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	const checksum = "X-Amz-Checksum-Mode: ENABLED"
 	const unmodified = "If-Unmodified-Since: Thu, 01 Jan 2026 00:00:02 GMT"
 	wiretest.RequireListed(t, "to a write in S3", run(failing, []string{request("PUT /o", "a", signed)}))
+	for want, last := range map[string]string{"Last-Modified": save, "": request("PUT /o", "b", signed, "If-Match: "+tagOfA)} {
+		wiretest.RequireListed(t, want, withoutPuts(wiretest.Without("NoSuchBucket", run("", []string{load, save, peek, last}))))
+	}
 	for _, c := range []struct {
 		want, schedule string
 		steps, control []string
@@ -79,8 +82,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"lags behind", "", []string{post, get}, []string{put, get}},
 		{"If-Modified-Since", "", []string{put, revalidate}, []string{put, request("GET /o", "", "If-None-Match: "+tagOfA)}},
 		{"Last-Modified", "", []string{save, load, peek, save}, []string{save, load, peek, load, save}},
-		{"Last-Modified", "", []string{load, save, peek, save},
-			[]string{load, save, peek, request("PUT /o", "b", signed, "If-Match: "+tagOfA)}},
+		{"NoSuchBucket", "", []string{load, save}, []string{save, load, save}},
+		{"NoSuchBucket", "", []string{peek, save}, []string{get, put}},
 		{"Last-Modified", "", []string{put, get, head, put}, []string{put, get, head, update}},
 		{"If-Unmodified-Since", "", []string{put, request("PUT /o", "b", unmodified)},
 			[]string{put, get, request("PUT /o", "b", unmodified, "If-Match: "+tagOfA)}},
