@@ -62,10 +62,12 @@ func isSwept(o judge.Overlap) bool {
 	})
 }
 
-// isTakenEarly reports whether an exclusive lease, whose expiry its rivals judge, was ended with time to spare.
+// isTakenEarly reports whether an exclusive lease, whose expiry its rivals judge, was ended with more time to spare than the
+// rounding of a stored time can take.
 func isTakenEarly(h *evidence.Hold) bool {
 	c := h.Claims[0]
-	return h.Permits == 0 && c.Traits.Expiry.IsUpToRivals() && c.TTL > 0 && c.EndedBy != nil && c.Expires-c.Ended.At > c.TTL/2
+	isJudged := h.Permits == 0 && c.Traits.Expiry.IsUpToRivals() && c.TTL > 0
+	return isJudged && c.EndedBy != nil && c.Expires-c.Ended.At > min(c.TTL/2, evidence.LeaseStep)
 }
 
 // lastRequestFor returns the last attempt to set or renew a claim before it expired.
