@@ -29,7 +29,9 @@ func (d *discovery) describeLock() {
 	d.report.Lock = findings.Lock{Inferred: d.Program.Unmarked, Data: d.report.Lock.Data}
 	released := false
 	for _, h := range d.Solo.Holds {
-		released, d.report.Lock.TTL = released || h.To.Happened(), max(d.report.Lock.TTL, h.TTL)
+		// Where a release is optional, no rule objects to a marker without one.
+		isLeft := h.Granted && h.Traits().OptionalRelease && !h.Claims[len(h.Claims)-1].Surrendered()
+		released, d.report.Lock.TTL = released || h.To.Happened() && !isLeft, max(d.report.Lock.TTL, h.TTL)
 		if h.CanFillUp() {
 			d.report.Lock.Permits = max(d.report.Lock.Permits, h.Permits)
 		}

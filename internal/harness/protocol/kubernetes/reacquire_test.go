@@ -151,3 +151,20 @@ func TestEarlyTakeoverAfterAFaultIsBlamedOnTheTaker(t *testing.T) {
 	require.NotEmpty(t, found)
 	require.Regexp(t, `takes over a lease that has [\d.]+ s left`, found[0].Detail, found[0].Timeline)
 }
+
+func TestLeaseThatIsLeftToExpireAfterAReleaseMarkerIsListed(t *testing.T) {
+	for _, releases := range []bool{false, true} {
+		report, err := explore.Test(t.Context(), *targetOf(func(p *guesttest.Process) {
+			if own := send(p, "POST", leases, lease(p.Name(), "")); field(own, "spec").Exists() {
+				p.Log("lock: acquired job")
+				p.Sleep(time.Second / 2)
+				p.Log("lock: release job")
+				if releases {
+					send(p, "PUT", job, lease("", own))
+				}
+			}
+		}), explore.Options{Profile: "contention"})
+		require.NoError(t, err)
+		require.Equal(t, !releases, strings.Contains(fmt.Sprint(report.Gaps), "none frees the lock"))
+	}
+}
