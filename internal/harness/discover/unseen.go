@@ -197,6 +197,9 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 		}
 		return
 	}
+	addGapAt(report, s.Baseline.StarvedWaiter(r.Log), runner.Gap{What: "the harm of a waiter that misses a free lock",
+		Reason: "it asks on in vain after the release, although a new copy gets the lock; keep nothing from a refused attempt",
+		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a waiter may never get the lock", OfProgress: true})
 	for _, check := range trace.StaleChecks(outcome.LikelyStale) {
 		if check.Staleness == outcome.SurelyStale && r.Comparison.Result == outcome.Same {
 			report.AddGap(OtherDataGap(check))

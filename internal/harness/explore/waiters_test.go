@@ -172,3 +172,45 @@ func TestDeadWaiterMustNotKeepItsPlace(t *testing.T) {
 		require.Regexp(t, want, o.text, upkeep)
 	}
 }
+
+// On SeaweedFS 4.18, a waiter that kept the tag of a deleted lock in its conditions never got that lock.
+func TestWaiterThatMissesAFreeLockIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `local holder = redis.call('get', KEYS[1])
+		if holder then return holder elseif ARGV[2] ~= '' then return ARGV[2] end
+		return redis.call('set', KEYS[1], ARGV[1], 'px', 10000)`
+	requireAssumed(t, "contention", "a waiter may never get the lock", func(p proc, remembers bool) {
+		recipe.Job{Acquire: func(p proc) bool {
+			seen := ""
+			for range 20 {
+				reply := p.Redis("EVAL", acquire, 1, recipe.Key, p.Name(), seen)
+				if reply == "OK" {
+					return true
+				}
+				if remembers {
+					seen = reply
+				}
+				p.Sleep(time.Second)
+			}
+			return false
+		}}.Run(p)
+	})
+}
+
+func TestWaiterForAJobThatIsDoneMissesNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `if redis.call('exists', KEYS[2]) == 0 then return redis.call('set', KEYS[1], ARGV[1], 'nx', 'px', 10000) end`
+	o := testWith(t, experiment.Everyday, recipe.Job{Work: func(p proc) { p.Redis("SET", "done", 1) }, Acquire: func(p proc) bool {
+		for range 5 {
+			if p.Redis("EVAL", acquire, 2, recipe.Key, "done", p.Name()) == "OK" {
+				return true
+			}
+			p.Sleep(time.Second)
+		}
+		return false
+	}}.Run)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.NotContains(t, o.text, "misses a free lock")
+}

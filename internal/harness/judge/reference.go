@@ -34,6 +34,8 @@ type Reference struct {
 	repeatsUnaided bool
 	// acquires holds the shapes of the requests that acquire a lock, and whether it was ever released.
 	acquires map[string]bool
+	// passedOn is the set of the families of the keys that a second client gets in series, once the first has released them.
+	passedOn map[string]bool
 	// reserves says of such a shape whether it is sent for an HTTP request that succeeds, and never releases the lock itself.
 	reserves map[string]bool
 	// releases holds the signatures of the requests with which a client frees its lock.
@@ -85,6 +87,7 @@ func (r *Reference) Learn(scope outcome.Scope, s outcome.Samples) {
 	}
 	r.learnAnswers(slices.Concat(s.Solo, s.Serial))
 	r.learnOpenings(s.Solo)
+	r.learnHandovers(s.Serial)
 	r.learnBlindWrites(s.Serial)
 	r.learnEffects(s)
 }
