@@ -258,6 +258,28 @@ func TestSearchThatAMovingRowCanPassIsNamed(t *testing.T) {
 	}
 }
 
+// On MySQL 8.4, 215 of 384 such claims of three rows got only some under READ COMMITTED, and none of 290 under REPEATABLE READ.
+func TestSearchThatCanSeeHalfOfACommitIsNamed(t *testing.T) {
+	const level, want = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED|", "only a part of a rival's changes"
+	const both, claim = "UPDATE jobs SET due = '2001-01-01'", "UPDATE jobs SET due = NULL WHERE due IS NOT NULL"
+	for _, c := range []struct{ want, rival, search string }{
+		{want, both, level + claim},
+		{want, both, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED|" + claim},
+		{want, both, level + claim + " AND id IN (1, 2)"},
+		{want, both, level + "BEGIN|SELECT id FROM jobs WHERE due IS NOT NULL FOR UPDATE|COMMIT"},
+		{want, "INSERT INTO jobs (id) VALUES (3), (4)", level + "DELETE FROM jobs WHERE due IS NULL"},
+		{want, "BEGIN|" + both + " WHERE id = 1|" + both + " WHERE id = 2|COMMIT", level + claim},
+		{"", both, claim},
+		{"", both, level + claim + " AND id = 1"},
+		{"", both, level + "SELECT id FROM jobs WHERE due IS NOT NULL"},
+		{"", both + " WHERE id = 1|" + both + " WHERE id = 2", level + claim},
+	} {
+		t.Run("", func(t *testing.T) {
+			wiretest.RequireListed(t, c.want, wiretest.Without("deadlock", inTurn(t, c.rival, c.search)))
+		})
+	}
+}
+
 // NOW() is the time at which a statement began to execute, however long it then waits for its row.
 func TestServerTimeAsTheVersionOfACopyIsNamed(t *testing.T) {
 	const start = "'2026-01-01 00:00:00'"

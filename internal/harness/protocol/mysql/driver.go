@@ -38,7 +38,7 @@ type driver struct {
 	sharing       sharing
 	capacity      capacity
 	replacements  replacements
-	// level is its isolation level, as asked for after levelAsked transactions had ended.
+	// level is that of its open transaction, as asked for after levelAsked others had ended.
 	level      string
 	levelAsked int
 	// reply is that to the current call, and partial the beginning of an incomplete packet of it.
@@ -273,15 +273,28 @@ func (d *driver) Complete() error {
 	if c.Tokens.Has("release_lock") && !c.Failed {
 		c.NotOwner = slices.Equal(d.named, d.namedBefore) && (len(d.named) == 0 || c.Reply == "0" || c.Reply == "NULL")
 	}
-	if c.ReadsLatest || !d.RepeatsQuery() {
+	isRepeat, meetsBatch := !c.ReadsLatest && d.RepeatsQuery(), c.SearchesRivalsBatch()
+	if !isRepeat && !meetsBatch {
 		return nil
 	}
-	var err error
-	if d.level == "" || d.levelAsked != d.ended {
-		d.level, err = d.variable("transaction_isolation")
-	}
-	c.Frozen, d.levelAsked = d.level == "REPEATABLE-READ", d.ended
+	level, err := d.isolationLevel()
+	c.Frozen, c.UnlocksMisses = isRepeat && level == "REPEATABLE READ", meetsBatch && strings.HasPrefix(level, "READ ")
 	return err
+}
+
+// isolationLevel returns that of the session's current or last transaction, or "". SET TRANSACTION can make it differ from the variable.
+func (d *driver) isolationLevel() (string, error) {
+	if d.level != "" && d.levelAsked == d.ended && d.InTransaction {
+		return d.level, nil
+	}
+	rows, err := d.db.observer.query("SELECT isolation_level FROM performance_schema.events_transactions_current WHERE thread_id = " + d.thread)
+	if err != nil || len(rows) == 0 {
+		return "", err
+	}
+	if d.InTransaction {
+		d.level, d.levelAsked = rows[0][0], d.ended
+	}
+	return rows[0][0], nil
 }
 
 // variable returns the session's value of a system variable.

@@ -45,7 +45,7 @@ var Product = &sqldb.Product{
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue, sqldb.PassedRow,
 		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving,
 		sqldb.LockUpgrade, sqldb.StillClock, sqldb.SplitDecision, sqldb.ArbitraryPick, sqldb.UIDToken, sqldb.LockRowID,
-		sqldb.StoredConnectionID),
+		sqldb.StoredConnectionID, sqldb.HalfSeenCommit),
 }
 
 var (
@@ -73,7 +73,7 @@ var recipe = stepped.Recipe{
 		"--innodb-doublewrite=0", "--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync", "--innodb-use-native-aio=0",
 		"--innodb-file-per-table=0", "--innodb-log-writer-threads=0", "--innodb-stats-persistent=0", "--innodb-buffer-pool-load-at-startup=0",
 		"--performance-schema-instrument=%=OFF", "--performance-schema-instrument=wait/lock/metadata/sql/mdl=ON",
-		"--performance-schema-instrument=wait/io/table/sql/handler=COUNTED",
+		"--performance-schema-instrument=wait/io/table/sql/handler=COUNTED", "--performance-schema-instrument=transaction=COUNTED",
 		"--performance-schema-digests-size=0", "--performance-schema-error-size=0",
 		"--performance-schema-accounts-size=0", "--performance-schema-hosts-size=0", "--performance-schema-users-size=0",
 		"--performance-schema-events-statements-history-size=0", "--performance-schema-events-statements-history-long-size=0",

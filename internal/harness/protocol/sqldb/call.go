@@ -95,6 +95,8 @@ type Call struct {
 	batch lockBatch
 	// LacksSnapshot means that a real server may read the parts of its result at different times.
 	LacksSnapshot bool
+	// UnlocksMisses means that it keeps no lock on the rows and gaps that it passes. It is set only with [Call.SearchesRivalsBatch].
+	UnlocksMisses bool
 	// Seeks holds the values that it looks for without a snapshot or a unique key. A rival may move one to a row that it has passed.
 	Seeks Row
 	// Joined holds the tables that it reads, and that its Tokens do not name.

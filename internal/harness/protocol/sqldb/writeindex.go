@@ -23,6 +23,7 @@ type markKind uint8
 const (
 	insertedAny       markKind = iota // It has inserted a row, and is not compound.
 	replacedAny                       // It has updated or deleted a row.
+	changedSeveral                    // It has committed changes to several rows.
 	insertedKey                       // It has inserted this value of a unique key.
 	deletedKey                        // It has deleted that.
 	referredTo                        // It has stored that in a foreign key.
