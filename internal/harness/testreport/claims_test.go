@@ -51,6 +51,13 @@ func TestClaimsFollowWhatWasSimulated(t *testing.T) {
 	}
 }
 
+func TestCauseOfACrashHasNoTTLThatTheLockLacks(t *testing.T) {
+	for ttl, want := range map[time.Duration]string{0: "Holder paused for long", time.Second: "Holder paused beyond its TTL"} {
+		report := &findings.Report{Lock: findings.Lock{TTL: ttl}, Crash: &findings.Crash{Cause: "Holder paused beyond its TTL"}}
+		require.Equal(t, want, New(report, Options{Replay: func(id string) string { return id }}).Crash.cause)
+	}
+}
+
 func TestKillThatLeavesTheLockTakenIsHarmlessOnlyOnACondition(t *testing.T) {
 	for stuck, want := range map[bool]string{
 		false: "Not affected by: kill.", true: "Not affected (if nobody needs a dead holder's lock) by: kill.",

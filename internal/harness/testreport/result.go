@@ -183,6 +183,9 @@ func New(report *findings.Report, o Options) *Result {
 	r.addLockMap(report)
 	if c := report.Crash; c != nil {
 		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Example), c.Cause, c.Telling}
+		if report.Lock.TTL == 0 {
+			r.Crash.cause = withoutTTL.Replace(c.Cause)
+		}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
