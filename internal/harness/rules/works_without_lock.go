@@ -2,7 +2,9 @@ package rules
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -123,6 +125,9 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	case last.Has(evidence.Remove) && last.Resends != nil && last.Resends.Has(evidence.Remove):
 		v.Relation, v.Fix = "the release", "give each nested acquire its own token, so that a repeat of its release has no effect."
 		v.Detail += " The reply to an inner release was lost, and the retry has released the outer hold too."
+	case commitsImplicitly(last):
+		v.Relation, v.Fix = "the implicit commit", "move that statement out of the transaction."
+		v.Detail += " A statement that is no COMMIT has ended its transaction, and with it the lock."
 	case last.Has(evidence.Remove) && semaphore == nil:
 		v.Relation, v.Fix = "the release", fixLateWrite
 		v.Detail += " It has already released it."
@@ -184,4 +189,14 @@ func sharesTransaction(run *judge.Run, write *evidence.Request) bool {
 		}
 	}
 	return false
+}
+
+// endOfTransaction matches the requests that are sent to end one.
+var endOfTransaction = regexp.MustCompile(`(?i)\b(commit|rollback|abort|end)`)
+
+// commitsImplicitly reports whether a statement frees the row lock of an earlier one as a side effect, as LOCK TABLES does in MySQL.
+func commitsImplicitly(q *evidence.Request) bool {
+	isRow := func(key string) bool { return strings.HasPrefix(key, evidence.RowLock) }
+	isStatement := !q.Failed && !q.Farewell && !endOfTransaction.MatchString(q.Shape)
+	return isStatement && q.HasOn(isRow, evidence.Remove) && !q.Has(evidence.Grant)
 }
