@@ -6,11 +6,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/mysql"
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -134,6 +140,44 @@ func TestErrorInsideAProcedureIsListed(t *testing.T) {
 				s.try("%s", sql)
 			}
 		}))
+	}
+}
+
+// On MySQL 8.4, the first handler let the waiter go on without the lock, and an update was lost.
+func TestLockTimeoutThatAProcedureCatchesIsUntested(t *testing.T) {
+	const schema = `CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
+		CREATE PROCEDURE hides() BEGIN DECLARE CONTINUE HANDLER FOR 1205 BEGIN END; SELECT id INTO @id FROM a FOR UPDATE; END;
+		CREATE PROCEDURE wraps() CALL hides();
+		CREATE PROCEDURE raises() BEGIN DECLARE CONTINUE HANDLER FOR 1062 BEGIN END; SELECT id INTO @id FROM a FOR UPDATE; END;`
+	for _, c := range []struct {
+		procedure string
+		work      time.Duration
+		want      string
+	}{
+		{"hides", 5 * time.Second, "lock wait timeout"}, {"wraps", 5 * time.Second, "lock wait timeout"},
+		{"hides", time.Second, ""}, {"raises", 5 * time.Second, ""},
+	} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			s := connect(p)
+			s.try("SET innodb_lock_wait_timeout = 2")
+			s.try("BEGIN")
+			s.try("CALL %s()", c.procedure)
+			p.Sleep(c.work)
+			s.try("COMMIT")
+		})}
+		target := harness.Deployment{Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second / 2}, Horizon: time.Minute}, 0)
+		wiretest.RequireUntested(t, c.want, log)
+	}
+}
+
+// On MySQL 8.4, clients on two addresses got different locks by USER(), and one by CURRENT_USER().
+func TestUserWithTheClientsHostIsListed(t *testing.T) {
+	for sql, want := range map[string]string{
+		"SELECT USER()": "function user", "SELECT SESSION_USER()": "session_user",
+		"SELECT CURRENT_USER()": "", "INSERT INTO user (n) VALUES (1)": "",
+	} {
+		wiretest.RequireListed(t, want, onSchema(t, "CREATE TABLE user (n int)", func(s *session) { s.try("%s", sql) }))
 	}
 }
 

@@ -14,24 +14,25 @@ import (
 // faults, the observation of rows, and the restoring of data between runs.
 
 const (
-	severalAddresses = "separate MySQL servers behind the program's addresses"
-	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
-	lockProbe        = "IS_FREE_LOCK or IS_USED_LOCK in a request that acquires or writes"
-	computedLevel    = "an isolation level that is set from an expression"
-	laterComment     = "a versioned comment for a MySQL after 8.4.0"
-	uncachedLogin    = "the first login after a restart of MySQL"
-	leakedStatement  = "the limit on prepared statements in MySQL"
-	manyConnections  = "the limit on connections to MySQL"
-	innerCommit      = "a request that commits and then leaves writes or row locks open"
-	timeAsDigits     = "arithmetic on a MySQL time without INTERVAL"
-	partOfTime       = "a comparison with MySQL's date or time of day across midnight"
-	cachedStatistics = "the age of MySQL's table statistics"
-	replacedCount    = "the count of a REPLACE of an identical row in ROW_COUNT() or a routine"
-	joinedAssignment = "the order of the assignments in an UPDATE of several MySQL tables"
-	coercedKey       = "a long number that is compared with text in "
-	longList         = "a longer result of GROUP_CONCAT"
-	shiftedEpoch     = "UNIX_TIMESTAMP of a time in UTC in another time zone"
-	unreadResult     = "a large result on the lock's connection from a query of "
+	severalAddresses  = "separate MySQL servers behind the program's addresses"
+	lockBesideTable   = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
+	lockProbe         = "IS_FREE_LOCK or IS_USED_LOCK in a request that acquires or writes"
+	computedLevel     = "an isolation level that is set from an expression"
+	laterComment      = "a versioned comment for a MySQL after 8.4.0"
+	uncachedLogin     = "the first login after a restart of MySQL"
+	leakedStatement   = "the limit on prepared statements in MySQL"
+	manyConnections   = "the limit on connections to MySQL"
+	innerCommit       = "a request that commits and then leaves writes or row locks open"
+	caughtLockTimeout = "a lock wait timeout inside a MySQL routine that catches it"
+	timeAsDigits      = "arithmetic on a MySQL time without INTERVAL"
+	partOfTime        = "a comparison with MySQL's date or time of day across midnight"
+	cachedStatistics  = "the age of MySQL's table statistics"
+	replacedCount     = "the count of a REPLACE of an identical row in ROW_COUNT() or a routine"
+	joinedAssignment  = "the order of the assignments in an UPDATE of several MySQL tables"
+	coercedKey        = "a long number that is compared with text in "
+	longList          = "a longer result of GROUP_CONCAT"
+	shiftedEpoch      = "UNIX_TIMESTAMP of a time in UTC in another time zone"
+	unreadResult      = "a large result on the lock's connection from a query of "
 )
 
 const sharedTransaction = "the harm of a MySQL transaction that concurrent requests share"
@@ -65,7 +66,7 @@ var statements = &declared.List{
 		{Support: declared.Simulated, Names: "CREATE, ALTER, DROP, RENAME",
 			Reason: "they build the schema; a change after start-up is inconclusive"},
 		{Support: declared.Harmless, Names: "SHOW, DESCRIBE, DESC, EXPLAIN, GET, HELP, ANALYZE, CHECK, CHECKSUM, OPTIMIZE",
-			Reason: "they change no row"},
+			Reason: "they change no row; the commit that ANALYZE, CHECK and OPTIMIZE imply is simulated"},
 		{Support: declared.Listed, Names: "LOCK",
 			Reason: "it blocks others, but is not judged as a lock, so only the data is checked"},
 		{Support: declared.Fatal, Names: "KILL, XA, PREPARE, HANDLER",
@@ -131,6 +132,9 @@ var functions = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: "connection_id",
 			Reason: "its value is the real server's, and differs between runs; a restarted server gives it out again"},
+		{Support: declared.Listed, Names: "user, session_user, system_user",
+			Reason: "it is the same in all copies here, but a real one ends in the client's host; use CURRENT_USER()",
+			Faults: evidence.Races, Assumption: "no decision depends on a connection's address"},
 		{Support: declared.Listed, Names: "uuid_short",
 			Reason: "it always rises here, but begins with the server's ID, so a new primary can give lower ones; count in a row",
 			Faults: []string{"failover"}, Assumption: "nothing relies on UUID_SHORT() rising"},
@@ -159,6 +163,9 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: coveredShare + "*",
 			Reason: "the index has all that the query needs, so a real server leaves the row open to a rival that comes by another key; " +
 				"select one more column, or use FOR UPDATE"},
+		{Support: declared.Untested, Names: caughtLockTimeout, Unprovoked: true,
+			Reason: "it ends the whole call here, but a real server runs the handler, and the routine may go on without the lock",
+			Faults: slices.Concat(evidence.Races, evidence.Overlaps, []string{"short-pause"}), Assumption: "no routine hides a lock wait timeout"},
 		{Support: declared.Listed, Names: unseededUUIDs,
 			Reason: "it hides the symbols by which they are seeded, so they differ between runs; use conda-forge's build"},
 		{Support: declared.Listed, Names: computedLevel,

@@ -35,11 +35,7 @@ func admit(c *sqldb.Call, x *command) bool {
 			break
 		}
 		mayAssign = mayAssign || s[0] == "set"
-		for i := 1; i < len(s); i++ {
-			if s[i] == "(" {
-				functions.Check(c.Use(), s[i-1])
-			}
-		}
+		functions.Check(c.Use(), functionsIn(s)...)
 	}
 	if mayAssign {
 		set := dialect.Variables(x.sql)
@@ -49,6 +45,16 @@ func admit(c *sqldb.Call, x *command) bool {
 		}
 	}
 	return true
+}
+
+// functionsIn returns the words before a parenthesis. A table is often called user, and is then followed by its columns.
+func functionsIn(tokens sqltext.Tokens) (names []string) {
+	for i := 1; i+1 < len(tokens); i++ {
+		if tokens[i] == "(" && (tokens[i-1] != "user" || tokens[i+1] == ")") {
+			names = append(names, tokens[i-1])
+		}
+	}
+	return names
 }
 
 func checkVariables(c *sqldb.Call, set []dialect.Variable) {
@@ -103,10 +109,11 @@ func (db *instance) inputsOf(d sqldb.Definition, body string) (found []storedInp
 			add(behaviours, "SET GLOBAL "+v.Name)
 		}
 	}
-	for i := 1; i < len(d.Body); i++ {
-		if d.Body[i] == "(" {
-			add(functions, d.Body[i-1])
-		}
+	for _, name := range functionsIn(d.Body) {
+		add(functions, name)
+	}
+	if dialect.CatchesLockTimeout(body) {
+		add(behaviours, caughtLockTimeout)
 	}
 	if dialect.CatchesServerFailure(body) {
 		add(sqldb.InnerErrors, sqldb.CaughtError)
@@ -158,7 +165,8 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 	behaviours.Check(c.UseOfServer(), d.db.timeDependence(d.command().sql, c.Tokens)...)
 	d.checkCoercion(c)
 	for _, in := range d.db.stored {
-		in.list.CheckIf(c.Tokens.Has(in.usedThrough...), c.UseOfServer(), in.name)
+		applies := in.name != caughtLockTimeout || d.reply.Err == errRowTimeout
+		in.list.CheckIf(applies && c.Tokens.Has(in.usedThrough...), c.UseOfServer(), in.name)
 	}
 	for _, t := range d.db.tables {
 		isParent := func(oid int64) bool { return slices.Contains(t.parents, d.db.tables[oid].Name) }

@@ -20,13 +20,23 @@ var (
 
 // CatchesServerFailure reports whether a routine has a handler or a named condition for an error that is not ordinary.
 func CatchesServerFailure(body string) bool {
+	return catches(body, func(condition string) bool { return !isOrdinary(condition) })
+}
+
+// CatchesLockTimeout reports whether it has one for error 1205, whose SQLSTATE is HY000.
+func CatchesLockTimeout(body string) bool {
+	return catches(body, func(condition string) bool { return condition == "1205" || strings.Trim(condition, `'"`) == "HY000" })
+}
+
+// catches reports whether a routine names SQLEXCEPTION, or an error code or SQLSTATE that matches, as a condition.
+func catches(body string, matches func(condition string) bool) bool {
 	tokens, inConditions := lex(body), false
 	for i, t := range tokens {
 		switch {
 		case t.is("for") && i > 0 && tokens[i-1].is("handler", "condition"):
 			inConditions = true
 		case !inConditions:
-		case t.is("sqlexception"), t.word == value && !isOrdinary(body[t.from:t.to]):
+		case t.is("sqlexception"), t.word == value && matches(body[t.from:t.to]):
 			return true
 		case t.is("sqlstate", "value", "not", ","):
 		default: // A condition ends here.

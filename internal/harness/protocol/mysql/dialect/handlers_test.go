@@ -19,3 +19,15 @@ func TestCatchesServerFailure(t *testing.T) {
 		require.Equal(t, want, CatchesServerFailure("BEGIN DECLARE "+declaration+"; END"), declaration)
 	}
 }
+
+func TestCatchesLockTimeout(t *testing.T) {
+	for declaration, want := range map[string]bool{
+		"CONTINUE HANDLER FOR 1213, 1205 SET a = 1":                   true,
+		"EXIT HANDLER FOR SQLSTATE 'HY000' BEGIN END":                 true,
+		"EXIT HANDLER FOR SQLEXCEPTION ROLLBACK":                      true,
+		"busy CONDITION FOR 1205; DECLARE EXIT HANDLER FOR busy DO 1": true,
+		"CONTINUE HANDLER FOR 1213, NOT FOUND SELECT 1205":            false,
+	} {
+		require.Equal(t, want, CatchesLockTimeout("BEGIN DECLARE "+declaration+"; END"), declaration)
+	}
+}
