@@ -31,7 +31,7 @@ const (
 	unloggedState     = "the loss of earlier work in an unlogged table or sequence"
 	manyConnections   = "the limit on connections to PostgreSQL"
 	missingDetail     = "the DETAIL of a constraint's error in PostgreSQL"
-	frozenFunction    = "an IMMUTABLE function that reads the clock or draws a value"
+	frozenFunction    = "an IMMUTABLE function that reads a table or the clock or has an effect"
 	frozenLiteral     = "the quoted time 'now' in a statement that is prepared"
 	racingSetval      = "races around setval"
 	advancingSetval   = "a setval from the sequence's own value"

@@ -27,10 +27,7 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'behaviour', lower(relname), '` + unloggedState + `' FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')
 	UNION ALL SELECT 'behaviour', '` + lastValueOf + `' || lower(relname), '` + sharedLastValue + `' FROM pg_class
 		WHERE relkind = 'S' OR relname = 'pg_sequences'
-	UNION ALL SELECT 'behaviour', lower(proname), '` + frozenFunction + `' FROM pg_proc p WHERE p.oid >= 16384 AND provolatile = 'i'
-		AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql'))
-		AND concat(prosrc, pg_get_function_sqlbody(p.oid)) ~* concat('\m(now|(clock|statement|transaction)_timestamp|timeofday|nextval|',
-			'random|gen_random_uuid|uuidv[47])\s*\(|\m(current_(date|time|timestamp)|localtime(stamp)?)\M')
+	UNION ALL SELECT 'behaviour', name, '` + frozenFunction + `' FROM (` + impureFunctions + `) f WHERE provolatile = 'i'
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
@@ -75,6 +72,22 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 			WHEN 'schema' THEN has_schema_privilege(m.oid, id, 'USAGE')
 			ELSE has_table_privilege(m.oid, id, 'SELECT') AND has_table_privilege(m.oid, id, 'UPDATE') END)
 	ORDER BY 1, 2, 3`
+
+// impureFunctions selects the user's functions that read a table or the clock, or call a volatile function of the server's, also
+// through others.
+const impureFunctions = `WITH RECURSIVE own AS (
+		SELECT lower(proname) name, provolatile, body, ARRAY(SELECT m[1] FROM regexp_matches(body, '(\w+)"?\s*\(', 'g') m) calls
+		FROM pg_proc p, lower(concat(prosrc, pg_get_function_sqlbody(p.oid))) body
+		WHERE p.oid >= 16384 AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql'))
+			AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
+	), impure AS (
+		SELECT name, provolatile FROM own
+		WHERE calls && '{now,statement_timestamp,transaction_timestamp}' OR body ~ '\m(current_(date|time|timestamp)|localtime(stamp)?)\M'
+			OR EXISTS (SELECT FROM pg_proc b WHERE b.proname = ANY (calls::name[]) AND b.oid < 16384 AND b.provolatile = 'v')
+			OR EXISTS (SELECT FROM regexp_matches(body, '\m(?:from|join)[\s(]+(?:"?\w+"?\.)?"?(\w+)', 'g') m, pg_class c
+				WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'v', 'm', 'S') AND lower(relname) = m[1])
+		UNION SELECT own.name, own.provolatile FROM own JOIN impure ON impure.name = ANY (calls)
+	) SELECT * FROM impure`
 
 // accessLimit is a verb that a role may not use on a table, or "policy" if row security applies to it. A table without any
 // GRANT limits no verb, since many projects grant outside their schema. With "object" it names a routine, a sequence or a schema

@@ -155,6 +155,24 @@ func TestLimitThatNoRunReachesIsListed(t *testing.T) {
 	}
 }
 
+// On PostgreSQL 18 through psycopg, 12 increments of such a balance left 6, and 400 under such a lock left 288.
+func TestImmutableFunctionThatReadsOrLocksIsUntested(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE purses (n int);
+		CREATE FUNCTION balance() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT n FROM public.purses';
+		CREATE FUNCTION fresh() RETURNS int LANGUAGE sql STABLE AS 'SELECT n FROM purses';
+		CREATE FUNCTION wraps() RETURNS int IMMUTABLE RETURN fresh();
+		CREATE FUNCTION locks() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN 1; END';
+		CREATE FUNCTION draws() RETURNS float IMMUTABLE RETURN random();
+		CREATE FUNCTION twice(n int) RETURNS int RETURN 2 * n;
+		CREATE FUNCTION pure(purses int) RETURNS text IMMUTABLE RETURN to_char(twice(purses), '9')`}
+	for query, want := range map[string]string{
+		"balance()": "IMMUTABLE", "wraps()": "IMMUTABLE", "locks()": "IMMUTABLE", "draws()": "IMMUTABLE", "fresh(), pure(1)": "",
+	} {
+		wiretest.RequireUntested(t, want, converse(t, db, "SELECT "+query))
+	}
+}
+
 // On PostgreSQL 18 a service's leases were born expired after seven requests, and four increments of 1234560 gave 1234561.
 func TestValueThatALongerRunSpoilsIsNamed(t *testing.T) {
 	t.Parallel()
