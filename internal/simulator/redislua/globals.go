@@ -48,6 +48,7 @@ func newState(server Server) *lua.LState {
 	}
 	correctStrings(l, server)
 	correctNumbers(l, server)
+	hideAddresses(l, server)
 	reportTextOrder(l, server)
 	seedRandom(l, server)
 	observeErrors(l, server)

@@ -115,6 +115,7 @@ const (
 	TableOrder          = "the order of a table's keys in a Redis script"
 	TableLength         = "the length of a table with holes in a Redis script"
 	CaughtWrite         = "the failure of a write that a Redis script catches"
+	Address             = "the address of a table or function in a Redis script"
 	SparseArray         = "higher indexes in a table with holes that a Redis script encodes as JSON"
 	TableEnd            = "a table function that goes past the last item in a Redis script"
 	ErrorPlace          = "the digest and line in the error of a Redis script"

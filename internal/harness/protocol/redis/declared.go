@@ -219,6 +219,9 @@ var behaviours = &declared.List{
 			Reason: "an injected error fails the whole request, but with a full disk or on a replica the script goes on, " +
 				"and the error of redis.pcall counts as true; use redis.call",
 			Faults: []string{"server-error", "error-outage", "together"}, Assumption: "no script hides an error"},
+		{Support: declared.Listed, Names: redistap.Address,
+			Reason: "each call counts them from 1 here, and a real server uses a few again and again; take a token from the client",
+			Faults: evidence.Races, Assumption: "nothing depends on an address in a script"},
 		{Support: declared.Listed, Names: redistap.SparseArray,
 			Reason: "cjson.encode fails once an index is over 10 and over twice the number of items; use strings as keys",
 			Faults: []string{"contention"}, Assumption: "the indexes of an encoded table stay low"},

@@ -124,6 +124,7 @@ func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
 		{"subscribed", "SUBSCRIBE c|DEL k", "HELLO 3|SUBSCRIBE c|DEL k"},
 		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
 		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
+		{"address", "EVAL tostring({}) 0", "EVAL tostring(1)tostring(nil)tostring(true) 0"},
 		{"higher indexes", "EVAL cjson.encode({{a=1},{[1]=1,[3]=1}}) 0", "EVAL cjson.encode({1,cjson.null,3}) 0"},
 		{"catches", "EVAL redis.pcall('del','k') 0", "EVAL redis.pcall('get','k')redis.call('del','k') 0"},
 		{"catches", "EVAL pcall(redis.call,'del','k') 0", "EVAL pcall(error)redis.call('del','k') 0"},

@@ -130,6 +130,11 @@ func TestWordingOfAScriptsErrorIsListed(t *testing.T) {
 	}
 }
 
+func TestAddressesAreTheSameInEveryRun(t *testing.T) {
+	reply, _ := converse(t, script("local t={} return tostring(t)..tostring(type)..tostring(t)"))
+	require.Contains(t, reply, "table: 0x000000000001function: 0x000000000002table: 0x000000000001")
+}
+
 // Redis 8.8.0 refuses each. The count that follows the result of gsub becomes an argument.
 func TestSurplusOrInvalidArgumentIsAnError(t *testing.T) {
 	for _, function := range []string{"tonumber", "cjson.encode", "cjson.decode", "redis.sha1hex"} {
