@@ -110,7 +110,8 @@ var behaviours = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Untested, Names: inventedVersion, Reason: "a real version also counts the writes to all other objects"},
 		{Support: declared.Untested, Names: invalidNamespace, Reason: "a real server has no such namespace, and creates no Lease in it"},
-		{Support: declared.Listed, Names: ownNamespace, Reason: "every valid one exists here, but a real server answers 404 to a new Lease in it"},
+		{Support: declared.Listed, Names: ownNamespace,
+			Reason: "every valid one exists here, but a real server answers 404 to a new Lease in it"},
 		{Support: declared.Untested, Names: otherEncoding, Reason: "a real server converts it, and this one answers as it was written"},
 		{Support: declared.Listed, Names: eventAsRecord, Reason: "Events are discarded, so it succeeds where a real server may refuse it",
 			Faults: evidence.Races, Assumption: "no Event decides anything"},

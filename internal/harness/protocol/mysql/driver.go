@@ -287,7 +287,8 @@ func (d *driver) isolationLevel() (string, error) {
 	if d.level != "" && d.levelAsked == d.ended && d.InTransaction {
 		return d.level, nil
 	}
-	rows, err := d.db.observer.query("SELECT isolation_level FROM performance_schema.events_transactions_current WHERE thread_id = " + d.thread)
+	rows, err := d.db.observer.query("SELECT isolation_level FROM performance_schema.events_transactions_current " +
+		"WHERE thread_id = " + d.thread)
 	if err != nil || len(rows) == 0 {
 		return "", err
 	}

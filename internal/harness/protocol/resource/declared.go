@@ -57,6 +57,7 @@ const (
 	invalidTags     = "object tags that S3 does not allow"
 	foreignClass    = "a storage class in a store that is not Amazon's"
 	revivedInS3     = "a PUT with If-Match that finds its object deleted"
+	unsizedInS3     = "a PUT to S3 without a length"
 	unlistedInS3    = "AccessDenied or NoSuchBucket for a missing object in S3"
 	missingInS3     = "412 for If-Match on a missing object in S3"
 	wrongDigest     = "a Content-MD5 or checksum that is not that of the upload to S3"
@@ -205,6 +206,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: oddMetadata, Reason: "it is stored here, but SeaweedFS drops it",
 			Faults: evidence.Races, Assumption: "the server keeps all metadata"},
 		{Support: declared.Listed, Names: missingInS3, Reason: "it gets 404 here, as Amazon documents, but SeaweedFS answers 412"},
+		{Support: declared.Listed, Names: unsizedInS3, Reason: "it is stored here and by SeaweedFS, but Amazon refuses it; send Content-Length",
+			Faults: evidence.Races, Assumption: "the store takes a chunked upload"},
 		{Support: declared.Listed, Names: unlistedInS3,
 			Reason: "the program creates it after NoSuchKey, which Amazon sends only if the bucket exists and the caller has s3:ListBucket"},
 		{Support: declared.Listed, Names: revivedInS3,
@@ -317,7 +320,7 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: otherLockedPath, Reason: separatePaths, Faults: evidence.Overlaps, Assumption: ownPathOnly},
 		{Support: declared.Listed, Names: presignedMethod,
 			Reason: "no signature is checked here, but S3 answers 403 to any other, even to a HEAD with the URL of a GET",
-			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "each URL is signed for its method"},
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "each URL is signed for its method and headers"},
 		{Support: declared.Untested, Names: expiredURL, Unprovoked: true, Reason: "it is served here, but S3 answers 403"},
 	},
 }

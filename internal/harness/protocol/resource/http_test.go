@@ -175,6 +175,17 @@ func TestWhatS3AnswersOtherwiseIsListed(t *testing.T) {
 	}
 }
 
+// Amazon's list of error responses has 411 MissingContentLength. An SDK's own chunks come with their decoded length.
+func TestChunkedUploadToS3IsListedUnlessItHasALength(t *testing.T) {
+	t.Parallel()
+	const format = "PUT /b/o HTTP/1.1\r\nHost: store.example\r\n%s\r\nTransfer-Encoding: chunked\r\n%s\r\n1\r\na\r\n0\r\n\r\n"
+	for header, want := range map[string]string{"": "without a length", "X-Amz-Decoded-Content-Length: 1\r\n": ""} {
+		wiretest.RequireListed(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+			require.Contains(t, p.Exchange(host, fmt.Sprintf(format, signed, header)), "200 OK")
+		}))
+	}
+}
+
 func TestOtherOperationsOfS3AreMissed(t *testing.T) {
 	t.Parallel()
 	var response string

@@ -158,6 +158,7 @@ func (c *conn) checkUpload(x *call, use declared.Use) {
 		return
 	}
 	behaviours.CheckIf(x.hasWrongChecksum(), use, wrongDigest)
+	behaviours.CheckIf(x.http.ContentLength < 0 && x.http.Header.Get("X-Amz-Decoded-Content-Length") == "", use, unsizedInS3)
 	_, key := splitPath(bucketAndKey(c.host, x.http.URL.Path))
 	behaviours.CheckIf(len(key) > longestKey, use, longKey)
 	hasLongSegment := slices.ContainsFunc(strings.Split(key, "/"), func(segment string) bool { return len(segment) > longestSegment })

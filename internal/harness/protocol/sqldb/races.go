@@ -70,7 +70,7 @@ var (
 		reason:     "under READ COMMITTED a write or locking read locks no gaps, so the row can get behind it; write by ID",
 		assumption: "a search may miss a row that moves in an index"}
 	HalfSeenCommit = Race{name: "a search that sees only a part of a rival's changes to *", onTable: (*Call).seesHalfACommit,
-		reason:     "under READ COMMITTED a write or locking read has no snapshot, and the rival can commit between two rows; use REPEATABLE READ",
+		reason:     "under READ COMMITTED a write or locking read has no snapshot, so a commit can come between two rows; use REPEATABLE READ",
 		assumption: "a search may see a part of a commit", spansCalls: true}
 	RolledBackKey = Race{name: "a deadlock between inserts that wait for one key of *", onTable: (*Call).inheritsKey,
 		reason:     "one waiter gets the key after a rollback here, but of two, one fails",
