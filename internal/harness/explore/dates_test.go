@@ -126,6 +126,19 @@ func TestLeaseThatNoOtherHourAcquiresIsNamed(t *testing.T) {
 	}
 }
 
+func TestAfternoonWithoutWorkDoesNotHideTheEndOfAYear(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const monthFirst = "01/02/2006 15:04:05"
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		if hour := p.Wall() % (24 * time.Hour) / time.Hour; hour < 12 || hour > 18 {
+			leaseWrittenAs(monthFirst, monthFirst)(p)
+		}
+	})
+	require.Equal(t, testreport.Inconclusive, o.Status, o.text)
+	require.Contains(t, o.text, "a lease that ends in the next day")
+}
+
 func TestDatedLockIsNamedIfNoWorkIsDueInTheOldYear(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

@@ -45,22 +45,22 @@ func rivalAtOnce(p *discover.Profile) (c runner.Case, granted time.Duration, fou
 }
 
 // atOtherHours finds the leases that exclude a rival only because the runs begin with a new year.
-func atOtherHours(x *runner.Runner, found discover.Result) []runner.Gap {
+func atOtherHours(x *runner.Runner, found discover.Result) (gaps []runner.Gap) {
 	for _, p := range found.Faulted() {
 		c, granted, hasLease := rivalAtOnce(p)
 		if !hasLease {
 			continue
 		}
-		if gaps := contendOnOtherClocks(x, p, c, afternoonGap, afternoon, afternoon-day); gaps != nil {
-			return gaps
+		inAfternoon := contendOnOtherClocks(x, p, c, afternoonGap, afternoon, afternoon-day)
+		gaps = append(gaps, inAfternoon...)
+		if inAfternoon != nil && inAfternoon[0].Blocking { // The year ends after noon too, so that would be the same finding.
+			continue
 		}
 		// Whole seconds keep the rounding as it is. The grant comes in the last but one, so that the rival asks in the old year too.
 		yearsEnd := -granted.Truncate(time.Second) - 2*time.Second
-		if gaps := contendOnOtherClocks(x, p, c, newYearGap, yearsEnd, yearsEnd+year); gaps != nil {
-			return gaps
-		}
+		gaps = append(gaps, contendOnOtherClocks(x, p, c, newYearGap, yearsEnd, yearsEnd+year)...)
 	}
-	return nil
+	return gaps
 }
 
 // contendOnOtherClocks repeats a case with all clocks moved by the first step after which the lock is still acquired. The data of

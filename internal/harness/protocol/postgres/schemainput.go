@@ -73,13 +73,12 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 			ELSE has_table_privilege(m.oid, id, 'SELECT') AND has_table_privilege(m.oid, id, 'UPDATE') END)
 	ORDER BY 1, 2, 3`
 
-// impureFunctions selects the user's functions that read a table or the clock, or call a volatile function of the server's, also
+// impureFunctions selects the functions of a schema that read a table or the clock, or call a volatile function of the server's, also
 // through others.
 const impureFunctions = `WITH RECURSIVE own AS (
 		SELECT lower(proname) name, provolatile, body, ARRAY(SELECT m[1] FROM regexp_matches(body, '(\w+)"?\s*\(', 'g') m) calls
 		FROM pg_proc p, lower(concat(prosrc, pg_get_function_sqlbody(p.oid))) body
 		WHERE p.oid >= 16384 AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql'))
-			AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
 	), impure AS (
 		SELECT name, provolatile FROM own
 		WHERE calls && '{now,statement_timestamp,transaction_timestamp}' OR body ~ '\m(current_(date|time|timestamp)|localtime(stamp)?)\M'

@@ -164,10 +164,12 @@ func TestImmutableFunctionThatReadsOrLocksIsUntested(t *testing.T) {
 		CREATE FUNCTION wraps() RETURNS int IMMUTABLE RETURN fresh();
 		CREATE FUNCTION locks() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN 1; END';
 		CREATE FUNCTION draws() RETURNS float IMMUTABLE RETURN random();
+		CREATE FUNCTION bundled() RETURNS timestamptz IMMUTABLE RETURN now(); ALTER EXTENSION plpgsql ADD FUNCTION bundled;
 		CREATE FUNCTION twice(n int) RETURNS int RETURN 2 * n;
 		CREATE FUNCTION pure(purses int) RETURNS text IMMUTABLE RETURN to_char(twice(purses), '9')`}
 	for query, want := range map[string]string{
-		"balance()": "IMMUTABLE", "wraps()": "IMMUTABLE", "locks()": "IMMUTABLE", "draws()": "IMMUTABLE", "fresh(), pure(1)": "",
+		"balance()": "IMMUTABLE", "wraps()": "IMMUTABLE", "locks()": "IMMUTABLE", "draws()": "IMMUTABLE", "bundled()": "IMMUTABLE",
+		"fresh(), pure(1)": "",
 	} {
 		wiretest.RequireUntested(t, want, converse(t, db, "SELECT "+query))
 	}
